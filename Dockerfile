@@ -7,7 +7,9 @@ COPY . .
 RUN npm ci --ignore-scripts
 RUN mkdir /packed && npm pack --pack-destination=/packed
 WORKDIR /quorate
-RUN npm install --ignore-scripts /packed/quorate-*.tgz
+# The engine lmdb needs its package, in the version that the tests use.
+RUN npm install --ignore-scripts /packed/quorate-*.tgz \
+  "lmdb@$(node -p "require('/source/package.json').devDependencies.lmdb")"
 
 FROM node:26-slim
 COPY --from=build /quorate /quorate
@@ -22,10 +24,11 @@ ENV UV_THREADPOOL_SIZE=16
 ENV MALLOC_ARENA_MAX=1
 # The plan of an unfinished undo must outlast the container.
 ENV XDG_STATE_HOME=/data
+# These URLs have no TLS, so the member starts only if the user replaces them or allows that.
 ENV QUORATE_DATA_DIR=/data \
-  QUORATE_LISTEN_CLIENT_URLS=http://0.0.0.0:2379 \
+  QUORATE_LISTEN_CLIENT_URLS=http://[::]:2379 \
   QUORATE_ADVERTISE_CLIENT_URLS=http://localhost:2379 \
-  QUORATE_LISTEN_PEER_URLS=http://0.0.0.0:2380 \
+  QUORATE_LISTEN_PEER_URLS=http://[::]:2380 \
   QUORATE_INITIAL_ADVERTISE_PEER_URLS=http://localhost:2380 \
   QUORATE_LISTEN_METRICS_URLS=http://127.0.0.1:2381
 EXPOSE 2379 2380

@@ -49,9 +49,8 @@ async function chooseNode() {
 }
 
 /**
- * Lets this process import packages from their sources, which is faster than starting another process with the
- * condition. Sources import files by their exact names, so Node.js need not search for them. The search would take a
- * fifth of the time of a command.
+ * Sources import files by their exact names, so Node.js need not search for them. The search would take a fifth of the
+ * time of a command.
  */
 function findSources() {
   require('node:module').registerHooks({
@@ -60,7 +59,7 @@ function findSources() {
         const { href } = new URL(specifier, context.parentURL);
         return { url: href, format: 'module-typescript', shortCircuit: true };
       }
-      return next(specifier, { ...context, conditions: [...context.conditions, 'quorate-source'] });
+      return next(specifier, context);
     },
   });
 }

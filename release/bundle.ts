@@ -6,17 +6,6 @@ import { inlinedFiles } from './inlined-files.ts';
 import { sourceTable } from './source-table.ts';
 import { dist, entries, frameworks } from './root-package.ts';
 
-/** lmdb is native and optional. The bundlers of users must not see that it is loaded, or they would try to include it. */
-const hiddenLmdb: Plugin = {
-  name: 'hidden-lmdb',
-  resolveId: (id) => (id === 'lmdb' ? '\0lmdb' : null),
-  load: (id) =>
-    id === '\0lmdb'
-      ? `const load = process.getBuiltinModule('node:module').createRequire(import.meta.url ?? process.argv[1]);
-        module.exports = load('lmdb');`
-      : null,
-};
-
 /**
  * The bundler puts a comment with its path before each module. Those of libraries stay, so that a reader can check the bill of
  * materials. Quorate's own paths are in the table of sources, whose line numbers need the emptied lines.
@@ -41,14 +30,13 @@ export async function bundlePackage(directory = dist): Promise<readonly string[]
     ...sourceOptions,
     input: {
       main: 'packages/cli/src/main.ts',
-      'member-thread': 'packages/cli/src/embedded/shared/thread/member-thread.ts',
+      'member-thread': 'packages/embedded/src/shared/thread/member-thread.ts',
       ...Object.fromEntries(library),
     },
     // prom-client needs `@opentelemetry/api` too, and must work where that optional peer is not installed.
     external: (id, importer = '') => frameworks.includes(id) && !/node_modules.prom-client/.test(importer),
     plugins: [
       inlinedFiles(inlined),
-      hiddenLmdb,
       firstUse,
       builtinsFromProcess('require-call'),
       sourceTable,

@@ -3,7 +3,6 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { promisify } from 'node:util';
 import { dist, entries, root } from './root-package.ts';
-import { structural } from './structural-types.ts';
 
 /** Where release/tsconfig.types.json puts the declarations of all sources. */
 const emitted = join(dist, 'all-types');
@@ -22,8 +21,8 @@ export async function writeDeclarations(): Promise<void> {
   for (const source of needed) {
     const name = source.replace(/\.ts$/, '.d.ts');
     const folder = posix.dirname(source);
-    const text = readFileSync(join(emitted, name), 'utf8').replaceAll(
-      /(import type \{ (\w+) \} from |from |import\()['"]((?:\.|@quorate\/)[^'"]*)['"]/g,
+    const text = oneNameEach(readFileSync(join(emitted, name), 'utf8')).replaceAll(
+      /(\{ (?:type )?(\w+)(?: as \w+)? \} from |from |import\()['"]((?:\.|@quorate\/)[^'"]*)['"]/g,
       (_, before: string, onlyName: string | undefined, specifier: string) => {
         const imported = specifier.startsWith('.') ? posix.join(folder, specifier) : sourceOf(specifier);
         const target = onlyName === undefined ? imported : originOf(onlyName, imported);
@@ -40,6 +39,20 @@ export async function writeDeclarations(): Promise<void> {
   rmSync(emitted, { recursive: true });
 }
 
+/** Gives each name from another package its own statement, so that each can lead to the file that declares it. */
+function oneNameEach(declarations: string): string {
+  return declarations.replaceAll(
+    /^((?:import|export) (?:type )?)\{(.*)\}( from '@quorate\/.*)$/gm,
+    (_, keyword: string, names: string, from: string) =>
+      (names.match(/\w[\w ]*\w/g) ?? []).map((name) => `${keyword}{ ${name} }${from}`).join('\n'),
+  );
+}
+
+/** Removes the mark that makes a class with private fields differ from every other, so that two copies of `quorate` agree in their types. */
+function structural(declarations: string): string {
+  return declarations.replaceAll(/^\s*#private;\r?\n/gm, '');
+}
+
 /** The source from which `source` re-exports a name, or `source` itself. One type must not bring in a whole package. */
 function originOf(name: string, source: string): string {
   const text = readFileSync(join(emitted, source.replace(/\.ts$/, '.d.ts')), 'utf8');
@@ -53,5 +66,5 @@ function originOf(name: string, source: string): string {
 function sourceOf(specifier: string): string {
   const [, folder = '', ...subpath] = specifier.split('/');
   const { exports } = JSON.parse(readFileSync(join(root, 'packages', folder, 'package.json'), 'utf8'));
-  return posix.join(folder, exports[['.', ...subpath].join('/')]['quorate-source']);
+  return posix.join(folder, exports[['.', ...subpath].join('/')]);
 }

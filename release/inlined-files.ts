@@ -69,7 +69,7 @@ async function threads(
   sources: Readonly<Record<string, string>>,
 ): Promise<string> {
   const scripts: Record<string, string> = {};
-  const starter = (): string => `import { startWorker } from '@quorate/protocol/internal';
+  const starter = (): string => `import { startWorker } from '@quorate/protocol/runtime';
     const scripts = ${JSON.stringify(scripts)};
     export const startThread = (script, workerData) => startWorker(scripts[script], {
       workerData,

@@ -34,16 +34,11 @@ test('every link of the shipped manual leads to a file and a heading', async () 
 
 test('the package has every page of the manual', () => {
   const packed = packedFiles(root);
-  // The site's build writes docs/api, and the archive is no part of the manual.
+  // The site's build writes docs/api.
   const pages = globSync(['docs/*.md', 'docs/*/*.md'], {
     cwd: root,
-    exclude: ['docs/api/**', 'docs/archive/**'],
+    exclude: ['docs/api/**'],
   });
   const missing = pages.filter((page) => !packed.includes(page.replaceAll('\\', '/')));
   assert.deepEqual(missing, []);
-});
-
-test('the package lacks the archive', () => {
-  const archived = packedFiles(root).filter((path) => path.startsWith('docs/archive/'));
-  assert.deepEqual(archived, []);
 });

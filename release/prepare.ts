@@ -1,13 +1,13 @@
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Manifest, releaseManifest } from './release-manifest.ts';
 import { checkReleaseNumber, readHistory } from './release-number.ts';
 
-/** Brings all packages into the state in which they are published. Running it again changes nothing. */
+/** Sets the version of all packages and of the chart. Running it again changes nothing. */
 
 const root = join(import.meta.dirname, '..');
-const usage = 'Usage: npm run release:prepare -- VERSION, such as 1.3.0';
+const usage = 'Usage: npm run release -- prepare VERSION, such as 1.3.0';
 
 type RootManifest = Manifest & { readonly workspaces: readonly string[] };
 
@@ -24,13 +24,8 @@ function main([version = '']: readonly string[]): void {
   checkReleaseNumber(version, readHistory(root));
   const rootManifest = readManifest<RootManifest>('.');
   const { workspaces, repository } = rootManifest;
-  const manifests = new Map(workspaces.map((directory) => [directory, readManifest(directory)]));
-  const names = new Set([...manifests.values()].map(({ name }) => name));
-  for (const [directory, manifest] of manifests) {
-    writeManifest(directory, releaseManifest(manifest, directory, { version, names, repository }));
-    if (manifest.private !== true) copyFileSync(join(root, 'LICENSE'), join(root, directory, 'LICENSE'));
-  }
-  writeManifest('.', releaseManifest(rootManifest, '.', { version, names, repository }));
+  for (const directory of [...workspaces, '.'])
+    writeManifest(directory, releaseManifest(readManifest(directory), version));
   const chart = join(root, 'deploy/helm/quorate/Chart.yaml');
   writeFileSync(
     chart,

@@ -7,7 +7,7 @@ import { checkReleaseNumber, readHistory } from './release-number.ts';
 test('the packages have a number that no release has', () => {
   const history = readHistory(join(import.meta.dirname, '..'));
   assert(history.released.includes('0.1.0'));
-  assert(history.sections.includes('0.1.0'));
+  assert(history.sections.includes('1.0.0'));
   checkReleaseNumber(manifest.version, history);
 });
 

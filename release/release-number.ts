@@ -6,7 +6,7 @@ import { join } from 'node:path';
 export type History = {
   /** The numbers in release/released.txt, and of the tags such as `v0.2.0` on other commits than this one. */
   readonly released: readonly string[];
-  /** The sections of CHANGELOG.md and then of its archive, from the top. */
+  /** The sections of CHANGELOG.md, from the top. */
   readonly sections: readonly string[];
 };
 
@@ -17,7 +17,7 @@ export function readHistory(root: string): History {
     : '';
   return {
     released: `${read('release/released.txt')}\n${tags}`.match(/(?<=^v?)\d+\.\d+\.\d+\S*/gm) ?? [],
-    sections: `${read('CHANGELOG.md')}\n${read('docs/archive/changelog.md')}`.match(/(?<=^## )\S+/gm) ?? [],
+    sections: read('CHANGELOG.md').match(/(?<=^## )\S+/gm) ?? [],
   };
 }
 

@@ -9,5 +9,5 @@ export const entries: readonly Readonly<Record<'quorate-source' | 'default', str
   manifest.exports,
 ).filter((entry) => typeof entry !== 'string');
 
-/** The frameworks that the adapters serve. Users install them. */
+/** The frameworks that the adapters serve, and lmdb. Users install them. */
 export const frameworks: readonly string[] = Object.keys(manifest.peerDependencies);

@@ -34,11 +34,9 @@ export function stripManifest(copy: string, name?: string): void {
   for (const field of ['scripts', 'workspaces', 'overrides', 'allowScripts', 'publishedName'])
     delete manifest[field];
   if (name !== undefined) manifest.name = name;
-  if (typeof manifest.repository === 'string') Object.assign(manifest, addressesOf('.', manifest.repository));
+  if (typeof manifest.repository === 'string') Object.assign(manifest, addressesOf(manifest.repository));
   // bin/pinned-node.js reads this version.
   const node = manifest.devDependencies?.node;
   manifest.devDependencies = node === undefined ? undefined : { node };
-  // In the checkout, this would make `npm ci` on Node.js 20 warn of every package.
-  manifest.engines ??= { node: '^22.18.0 || >=24' };
   writeFileSync(file, `${JSON.stringify(manifest, null, 2)}\n`);
 }

@@ -6,26 +6,29 @@ import manifest from '../package.json' with { type: 'json' };
 import { root } from './root-package.ts';
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
-const remedy = `run "npm run release:prepare -- ${manifest.version}"`;
+const remedy = `run "npm run release -- prepare ${manifest.version}"`;
 
 /** A packed file, a Debian package, an image or an npm specifier with the number of a release. */
 const numberedName = /\bquorate[-_:@]v?\d+\.\d+\.\d+/g;
 
-// tests/tidy.test.ts checks the manifests of the packages.
 test('the Helm chart has the current version', () => {
   const lines = read('deploy/helm/quorate/Chart.yaml').match(/^(?:version|appVersion): .*/gm);
   assert.deepEqual(lines, [`version: ${manifest.version}`, `appVersion: ${manifest.version}`], remedy);
 });
 
-test('the lock file has the current version for every package', () => {
+test('every package has the current version, also in the lock file', () => {
   const { version, packages } = JSON.parse(read('package-lock.json'));
   assert.equal(version, manifest.version, remedy);
-  const outdated = ['', ...manifest.workspaces].filter((path) => packages[path].version !== manifest.version);
+  const outdated = ['', ...manifest.workspaces].filter(
+    (path) =>
+      packages[path].version !== manifest.version ||
+      JSON.parse(read(join(path, 'package.json'))).version !== manifest.version,
+  );
   assert.deepEqual(outdated, [], remedy);
 });
 
 test('no page or deployment file names a file or an image by a version, which the next release would outdate', () => {
-  // The changelog and docs/archive describe particular releases, so they keep their numbers.
+  // The changelog describes particular releases, so it keeps their numbers.
   const paths = globSync(
     [
       '{README,CONTRIBUTING,SECURITY}.md',

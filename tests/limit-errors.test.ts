@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { type Connection, QuorateClient, QuorateError } from '@quorate/client';
-import { replicaErrors, storeErrors, streamErrors } from '@quorate/api/internal';
+import { replicaErrors, storeErrors, streamErrors } from '@quorate/api';
 
 /** What a client makes of a member that refuses each request with this message. */
 async function judge(details: string, statedOutcome: 'none' | 'unknown'): Promise<string> {

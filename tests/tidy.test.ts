@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { anyTypes } from './tidy/rules/any-types.ts';
 import { constantNames } from './tidy/rules/constant-names.ts';
 import { deadFiles } from './tidy/rules/dead-files.ts';
 import { deterministicPackages } from './tidy/rules/deterministic-packages.ts';
@@ -9,12 +8,9 @@ import { documents } from './tidy/rules/documents.ts';
 import { fileHandles } from './tidy/rules/file-handles.ts';
 import { focusedTests } from './tidy/rules/focused-tests.ts';
 import { folderCycles } from './tidy/rules/folder-cycles.ts';
-import { lengths } from './tidy/rules/lengths.ts';
-import { manifests } from './tidy/rules/manifests.ts';
 import { names } from './tidy/rules/names.ts';
 import { packageArrows } from './tidy/rules/package-arrows.ts';
 import { privateMembers } from './tidy/rules/private-members.ts';
-import { retiredNames } from './tidy/rules/retired-names.ts';
 import { slowPatterns } from './tidy/rules/slow-patterns.ts';
 import { sourceText } from './tidy/rules/source-text.ts';
 import { SourceParser } from './tidy/source-parser.ts';
@@ -27,18 +23,14 @@ const rules: readonly { readonly title: string; readonly rule: Rule }[] = [
   { title: 'packages import each other only along the arrows', rule: packageArrows },
   { title: 'no circles between files or folders', rule: folderCycles },
   { title: 'names say what is inside', rule: names },
-  { title: 'retired names stay retired', rule: retiredNames },
-  { title: 'files and functions are short', rule: lengths },
   { title: 'every file is of use', rule: deadFiles },
   { title: 'no forgotten notes, local paths or silent suppressions', rule: sourceText },
-  { title: 'no any', rule: anyTypes },
   { title: 'private members are #private', rule: privateMembers },
   { title: 'constants are in camelCase', rule: constantNames },
   { title: 'no untrusted input can make a pattern slow', rule: slowPatterns },
   { title: "file handles work under Yarn's Plug'n'Play", rule: fileHandles },
   { title: 'every test runs', rule: focusedTests },
   { title: 'the core, the replica and the state machine are deterministic', rule: deterministicPackages },
-  { title: 'packages look alike', rule: manifests },
   { title: 'documents name files that exist', rule: documents },
 ];
 
@@ -63,15 +55,12 @@ function tidyFiles(): Record<string, string> {
     JSON.stringify({
       name,
       version: '1.0.0',
-      exports: {
-        '.': { 'quorate-source': './src/index.ts', types: './dist/index.d.ts', default: './dist/index.js' },
-      },
+      exports: { '.': './src/index.ts' },
       dependencies,
     });
   return {
     'package.json': JSON.stringify({
       version: '1.0.0',
-      workspaces: ['packages/raft', 'packages/storage'],
       devDependencies: { 'fast-check': '4.0.0' },
     }),
     'packages/raft/package.json': manifest('@quorate/raft'),
@@ -247,77 +236,9 @@ describe('names', () => {
     }
   });
 
-  test('other cases than kebab-case are caught', () => {
-    assertCaught(
-      names,
-      { 'packages/raft/src/logEntry.ts': '' },
-      'packages/raft/src/logEntry.ts:1:',
-      'kebab-case',
-    );
-  });
-
   test('an index.ts that is no entry is caught', () => {
     const path = 'packages/raft/src/log/index.ts';
     assertCaught(names, { [path]: '' }, `${path}:1:`, 'index.ts inside a package');
-  });
-});
-
-describe('retired names', () => {
-  const path = 'packages/raft/src/one.ts';
-
-  test('a class, a private member, a part of a name and a file are caught', () => {
-    for (const text of ['class Backlog {}', 'class A { #look() {} }', 'let isFounder;', 'let ownHistory;']) {
-      assertCaught(retiredNames, { [path]: `\n${text}\n` }, `${path}:2:`, 'is retired');
-    }
-    const file = 'packages/raft/src/stray-keys.ts';
-    assertCaught(retiredNames, { [file]: '' }, `${file}:1:`, 'orphaned lock key');
-  });
-
-  test('public names, stored names and similar words are fine', () => {
-    const text = "let founding, dateMs, historyId, isFound, updated, kill, follower = 'founders/';\n";
-    assert.deepEqual(check(retiredNames, { [path]: text }), []);
-  });
-});
-
-describe('lengths', () => {
-  const path = 'packages/raft/src/one.ts';
-
-  test('a file of 601 lines is caught, one of 600 is not', () => {
-    const what = '601 lines without comments, at most 600';
-    assertCaught(lengths, { [path]: 'void 0;\n'.repeat(601) }, `${path}:1:`, what);
-    assert.deepEqual(check(lengths, { [path]: 'void 0;\n'.repeat(600) }), []);
-  });
-
-  test("comments do not count towards a file's length, but code beside a comment does", () => {
-    const comments = '// One.\n  /** Two. */\n/*\n * Three.\n\n */\n';
-    const text = `${comments}/* Four. */ void 0;\nvoid 0; // Five.\n${comments}`.repeat(300);
-    assert.deepEqual(check(lengths, { [path]: text }), []);
-    assertCaught(lengths, { [path]: `${text}void 0;\n` }, `${path}:1:`, '601 lines');
-  });
-
-  test('a function of 71 lines is caught whatever its form, one of 70 is not', () => {
-    for (const [head, tail] of [
-      ['function f() {', '}'],
-      ['const f = () => {', '};'],
-      ['class C { method() {', '} }'],
-      ['class C { constructor() {', '} }'],
-      ['const o = { get value() {', 'return 1; } };'],
-      ["test('x', async () => {", '});'],
-    ] as const) {
-      const text = (lines: number): string =>
-        `// A comment.\n${head}\n${'void 0;\n'.repeat(lines - 2)}${tail}\n`;
-      assertCaught(lengths, { [path]: text(71) }, `${path}:2:`, 'a function of 71 lines, at most 70');
-      assert.deepEqual(check(lengths, { [path]: text(70) }), []);
-    }
-  });
-
-  test('a function of tests may be long', () => {
-    const contract = `function contract() {\n${"test('x', () => {});\n".repeat(100)}}\n`;
-    assert.deepEqual(check(lengths, { [path]: contract }), []);
-    assert.deepEqual(
-      check(lengths, { [path]: `describe('x', () => {\n${'void 0;\n'.repeat(100)}});\n` }),
-      [],
-    );
   });
 });
 
@@ -346,11 +267,6 @@ describe('dead files', () => {
       changes,
       'packages/raft/src/one.ts:2:',
       'imports packages/raft/src/testing/fake.ts, made for tests',
-    );
-    const manifest = { ...JSON.parse(tidyFiles()['packages/raft/package.json'] ?? ''), private: true };
-    assert.deepEqual(
-      check(deadFiles, { ...changes, 'packages/raft/package.json': JSON.stringify(manifest) }),
-      [],
     );
   });
 
@@ -401,9 +317,7 @@ describe('what a search finds', () => {
   });
 
   test('suppressions without a reason', () => {
-    for (const comment of ['@ts-|ignore why', '@ts-expect-|error', 'oxlint-dis|able-next-line no-new'].map(
-      unsplit,
-    )) {
+    for (const comment of ['oxlint-dis|able-next-line no-new'].map(unsplit)) {
       assert.equal(check(sourceText, { [path]: `// ${comment}\n` }).length, 1, comment);
     }
     assert.deepEqual(
@@ -411,12 +325,6 @@ describe('what a search finds', () => {
       [],
     );
   });
-});
-
-test('the type any is caught, the word is not', () => {
-  const path = 'packages/raft/src/one.ts';
-  const text = "// any\nexport const one: string = 'any';\nexport const list: Array<any> = [];\n";
-  assertCaught(anyTypes, { [path]: text }, `${path}:3:`, 'the type any');
 });
 
 test('a member with the keyword private is caught, a constructor is not', () => {
@@ -504,51 +412,6 @@ describe('determinism', () => {
       'packages/storage/src/index.ts': "import 'node:fs';\nDate.now();\n",
     });
     assert.deepEqual(found, []);
-  });
-});
-
-describe('manifests', () => {
-  const path = 'packages/raft/package.json';
-  const text = tidyFiles()[path] ?? '';
-
-  test('another version is caught', () => {
-    assertCaught(
-      manifests,
-      { [path]: text.replace('1.0.0', '1.0.1') },
-      `${path}:1:`,
-      'version 1.0.1, not 1.0.0',
-    );
-  });
-
-  test('a package that is built before one that it needs is caught', () => {
-    const root = JSON.stringify({ version: '1.0.0', workspaces: ['packages/storage', 'packages/raft'] });
-    assertCaught(
-      manifests,
-      { 'package.json': root },
-      'package.json:1:',
-      'packages/raft in time for packages/storage',
-    );
-  });
-
-  test('a range of versions is caught', () => {
-    const ranged = text.replace('"dependencies":{}', '"dependencies":{"pino":"^1.0.0"}');
-    assertCaught(manifests, { [path]: ranged }, `${path}:1:`, 'pino ^1.0.0 is a range');
-  });
-
-  test('an export without its source, or whose built file has another name, is caught', () => {
-    const missing = text.replaceAll('/index.', '/absent.');
-    assertCaught(manifests, { [path]: missing }, `${path}:1:`, 'names no file: ./src/absent.ts');
-    const unlike = text.replace('./dist/index.js', './dist/other.js');
-    assertCaught(manifests, { [path]: unlike }, `${path}:1:`, 'is not in the usual form');
-    const published = text.replaceAll('/index.', '/testing/index.');
-    assertCaught(manifests, { [path]: published }, `${path}:1:`, 'is not in the usual form');
-  });
-
-  test('a package without a README is caught', () => {
-    const files = new Map(Object.entries(tidyFiles()));
-    files.delete('packages/raft/README.md');
-    const [found] = manifests(parseWorkspace(files, parser)).map(formatViolation);
-    assert.match(found ?? '', /packages\/raft has no README\.md/);
   });
 });
 

@@ -13,7 +13,7 @@ jobs:
   linux:
     uses: ./.github/workflows/stages.yaml
     with:
-      stages: '["types lint lint-other", "unit counts released", "system", "secure chaos", "seeds", "long", "extras"]'
+      stages: '["types lint lint-other", "unit counts", "system", "secure chaos", "seeds", "long", "extras"]'
 
   unit:
     runs-on: ${{ matrix.system }}

@@ -21,7 +21,7 @@ jobs:
           node-version: 24
           package-manager-cache: false
       - name: Check the tag, the repository and the published name
-        run: npm run release:check -- "$GITHUB_REF_NAME" "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
+        run: npm run release -- check "$GITHUB_REF_NAME" "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
 
   gate:
     needs: check
@@ -49,7 +49,7 @@ jobs:
         run: npm pkg set "version=${GITHUB_REF_NAME#v}" --workspace=packages/cli --include-workspace-root
       - name: Pack and publish
         run: |
-          file=$(npm run --silent release:pack-published)
+          file=$(npm run --silent release -- pack)
           npm publish "$file" --tag "$DIST_TAG"
         env:
           DIST_TAG: ${{ contains(github.ref_name, '-') && 'next' || 'latest' }}

@@ -108,5 +108,5 @@ try {
   if (options === null) console.log(queueUsage);
   else await withBareRun(clusterSettings(options), (run) => compareBackends(run, options));
 } catch (error) {
-  reportFailure('bench:bullmq', error);
+  reportFailure('bench bullmq', error);
 }

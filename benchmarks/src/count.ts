@@ -20,7 +20,7 @@ async function compareWithRecord(seed: number, workspace: Workspace): Promise<re
   console.log(formatTable(record, now.counts, 'record'));
   const verdicts = printFaults(judgeByRecord(record, now));
   if (verdicts.some(({ outcome }) => outcome === 'failed'))
-    console.log('\nTo accept growth, run npm run bench:count -- --record --reason "why it is worth it".');
+    console.log('\nTo accept growth, run npm run bench -- count --record --reason "why it is worth it".');
   return verdicts;
 }
 
@@ -89,7 +89,7 @@ try {
   }
 } catch (error) {
   reportFailure(
-    'bench:count',
+    'bench count',
     timeLimit.aborted ? new Error(`no result after ${timeLimitMinutes} minutes`) : error,
   );
   console.log('0 passed, 1 failed');

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Cluster, describeMachine } from '@quorate/bench';
-import { awaitLeader } from '@quorate/bench/internal';
+import { awaitLeader, Cluster, describeMachine } from '@quorate/bench';
 import { QuorateClient } from '@quorate/client';
 import { type Role, roles, startEmbedded } from './embedded/embedded-cluster.ts';
 import { workloads } from './embedded/workloads.ts';
@@ -13,7 +12,7 @@ import { chooseSystems } from './systems.ts';
 import { table } from './table.ts';
 
 const names = workloads.map(({ name }) => name);
-const usage = `Usage: npm run bench:embedded -- [options]
+const usage = `Usage: npm run bench -- embedded [options]
 
 Compares a member inside this process with a server in a process of its own. They take turns.
 

@@ -15,7 +15,7 @@ import { table } from './table.ts';
 
 /** Compares what clients of replicated stores see when the leader fails. The stores take turns. */
 
-const usage = `Usage: npm run bench:failover -- [options]
+const usage = `Usage: npm run bench -- failover [options]
 
 Kills or pauses the leader of three members while clients write, and looks for every acknowledged write afterwards.
 Measures Quorate, and etcd, rqlited and redis-server if they are on the PATH.

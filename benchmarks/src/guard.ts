@@ -10,7 +10,7 @@ import { findLosses } from './guard/verdict.ts';
 import { readFlags, UsageError } from './options.ts';
 import { readProcessUsage } from './process-usage.ts';
 
-const usage = `Usage: npm run bench:guard -- [options]
+const usage = `Usage: npm run bench -- guard [options]
 
 Compares two versions of Quorate in the rows of npm run bench, in alternating turns. Names the rows that need over a
 fifth more CPU time, whose successes/s fall by over a sixth, or in which requests fail, and then exits with 1. A suspect is
@@ -62,5 +62,5 @@ try {
   if (flags.help === true) console.log(usage);
   else await withRun(parseSettings(flags), (run) => guard(run, candidate, against));
 } catch (error) {
-  reportFailure('bench:guard', error);
+  reportFailure('bench guard', error);
 }

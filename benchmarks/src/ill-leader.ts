@@ -1,8 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Cluster, describeMachine, type System } from '@quorate/bench';
-import { type FaultKind, Probe } from '@quorate/bench/internal';
+import { Cluster, describeMachine, type FaultKind, Probe, type System } from '@quorate/bench';
 import { buildGoProgram } from './go-program.ts';
 import { behindHaproxy, hasHaproxy } from './ill-leader/behind-haproxy.ts';
 import { GoProbe } from './ill-leader/go-probe.ts';
@@ -18,7 +17,7 @@ import { table } from './table.ts';
 const allFaults = ['pause', 'hung-disk', 'slow-disk', 'stutter'] as const;
 const allRoutes = ['direct', 'haproxy'] as const;
 
-const usage = `Usage: npm run bench:ill-leader -- [options]
+const usage = `Usage: npm run bench -- ill-leader [options]
 
 Makes the leader of three members unhealthy while a client puts every 20 ms and keeps a lease alive.
 Measures Quorate, and etcd if it is on the PATH. Faults of etcd's disk need strace.

@@ -22,4 +22,4 @@ async function main(): Promise<void> {
   for (const file of await writePictures(pictures)) console.log(`wrote ${file}`);
 }
 
-main().catch((error: unknown) => reportFailure('bench:plots', error));
+main().catch((error: unknown) => reportFailure('bench plots', error));

@@ -15,7 +15,7 @@ import { choice, integer, readFlags, UsageError } from './options.ts';
 import { measureSpeed, median } from './speed.ts';
 import { table } from './table.ts';
 
-const usage = `Usage: npm run bench:shared -- [options]
+const usage = `Usage: npm run bench -- shared [options]
 
 Measures shared stores:
   takeover  the pause when the host ends, for three stores; filling them takes about two minutes

@@ -12,8 +12,8 @@ x-environment: &environment
   QUORATE_CLUSTER_SECRET_FILE: /secret/cluster.secret
   QUORATE_INITIAL_CLUSTER: n1=https://n1:2380,n2=https://n2:2380,n3=https://n3:2380
   # The URLs of the image have no TLS, so this file sets all four.
-  QUORATE_LISTEN_CLIENT_URLS: https://0.0.0.0:2379
-  QUORATE_LISTEN_PEER_URLS: https://0.0.0.0:2380
+  QUORATE_LISTEN_CLIENT_URLS: https://[::]:2379
+  QUORATE_LISTEN_PEER_URLS: https://[::]:2380
   # For commands in a container, such as `docker compose exec n1 quorate status`.
   QUORATE_ENDPOINTS: https://n1:2379,https://n2:2379,https://n3:2379
 

@@ -20,7 +20,7 @@ const withoutLmdb: Plugin = {
     id.endsWith('chunk-lmdb-engine.js')
       ? `import { ServerError } from './index.js';
         throw new ServerError('engine-unavailable',
-          'the executable does not have the engine lmdb: choose engine sqlite, or install Quorate with npm');`
+          'the executable does not have the engine lmdb: choose engine sqlite, or install Quorate with npm, together with the package lmdb');`
       : null,
 };
 

@@ -65,7 +65,7 @@ const figures: readonly Figure[] = [
   },
   {
     title: 'Quota in use',
-    description: 'At 100 %, writes that take space are refused.',
+    description: 'At 100 %, writes that take space are refused, unless they may use the reserve.',
     unit: 'percentunit',
     queries: [
       [

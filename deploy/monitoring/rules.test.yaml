@@ -71,6 +71,23 @@ tests:
           - labels: 'ALERTS{alertname="QuorateDown", alertstate="firing", job="shop/quorate", severity="critical"}'
             value: 1
 
+  - name: all pods of one cluster are gone for two hours, and those of another are replaced
+    interval: 1m
+    input_series:
+      - { series: 'up{job="shop/quorate", instance="n1"}', values: 1x9 stale _x119 1x10 }
+      - { series: 'up{job="shop/quorate", instance="n2"}', values: 1x9 stale }
+      - { series: 'up{job="mail/quorate", instance="old"}', values: 1x9 stale }
+      - { series: 'up{job="mail/quorate", instance="new"}', values: _x10 1x130 }
+    promql_expr_test:
+      - { expr: ALERTS, eval_time: 9m }
+      - expr: ALERTS
+        eval_time: 12m
+        exp_samples: &gone
+          - labels: 'ALERTS{alertname="QuorateDown", alertstate="firing", job="shop/quorate", severity="critical"}'
+            value: 1
+      - { expr: ALERTS, eval_time: 125m, exp_samples: *gone }
+      - { expr: ALERTS, eval_time: 135m }
+
   - name: nobody leads one cluster, and one member of another does not reach the leader
     interval: 1m
     input_series:
@@ -180,6 +197,57 @@ tests:
           - { labels: '{alertname="QuorateAlarm"}', value: 1 }
           - { labels: '{alertname="QuorateMemberIsolated"}', value: 1 }
           - { labels: '{alertname="QuorateCertificateExpires"}', value: 1 }
+
+  - name: a prefix nears its quota and shrinks again, beside one with room and a closed one
+    interval: 1m
+    input_series:
+      - {
+          series: 'quorate_prefix_quota_used{job="quorate", instance="n1", quota="a1", resource="keys"}',
+          values: 90x9 10x10,
+        }
+      - {
+          series: 'quorate_prefix_quota_limit{job="quorate", instance="n1", quota="a1", resource="keys"}',
+          values: 100x20,
+        }
+      - {
+          series: 'quorate_prefix_quota_used{job="quorate", instance="n2", quota="a1", resource="keys"}',
+          values: 89x9 10x10,
+        }
+      - {
+          series: 'quorate_prefix_quota_limit{job="quorate", instance="n2", quota="a1", resource="keys"}',
+          values: 100x20,
+        }
+      - {
+          series: 'quorate_prefix_quota_used{job="quorate", instance="n1", quota="a1", resource="bytes"}',
+          values: 5000x20,
+        }
+      - {
+          series: 'quorate_prefix_quota_used{job="quorate", instance="n1", quota="b2", resource="bytes"}',
+          values: 80x20,
+        }
+      - {
+          series: 'quorate_prefix_quota_limit{job="quorate", instance="n1", quota="b2", resource="bytes"}',
+          values: 100x20,
+        }
+      - {
+          series: 'quorate_prefix_quota_used{job="quorate", instance="n1", quota="c3", resource="keys"}',
+          values: 5x20,
+        }
+      - {
+          series: 'quorate_prefix_quota_limit{job="quorate", instance="n1", quota="c3", resource="keys"}',
+          values: 0x20,
+        }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: QuoratePrefixQuotaNearlyFull }
+      - eval_time: 6m
+        alertname: QuoratePrefixQuotaNearlyFull
+        exp_alerts:
+          - exp_labels: { job: quorate, quota: a1, resource: keys, severity: warning }
+            exp_annotations:
+              summary: The quota a1 of a prefix in quorate is nearly full.
+              description: The prefix uses 90% of its limit of keys. Writes beyond the limit are refused.
+              action: Run "quorate usage", which shows the prefix beside this id. Delete keys there, or raise the limit with "quorate quota set". See docs/operating/space.md#quotas-of-prefixes.
+      - { eval_time: 11m, alertname: QuoratePrefixQuotaNearlyFull }
 
   - name: a leader hands over because its disk hangs, and another for a priority
     interval: 1m

@@ -11,13 +11,16 @@ groups:
   - name: quorate-availability
     rules:
       - alert: QuorateDown
-        expr: sum by (job) (up{job=~".*quorate.*"}) == 0
+        # A pod without an address is no target, so its "up" ends instead of becoming 0.
+        expr: |
+          max by (job) (max_over_time(up{job=~".*quorate.*"}[1d]))
+            unless max by (job) (up{job=~".*quorate.*"}) == 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: No member of {{ $labels.job }} runs.
           description: Prometheus reaches no member. Clients can neither read nor write.
-          action: Start the members. If Prometheus alone cannot reach them, "quorate status" answers.
+          action: Start the members. If Prometheus alone cannot reach them, "quorate status" answers. If you have removed the cluster, silence this alert for a day.
       - alert: QuorateNoLeader
         expr: max by (job) (etcd_server_has_leader{job=~".*quorate.*"}) == 0
         for: 1m
@@ -169,8 +172,20 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.job }} is nearly full."
-          description: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota. At 100 %, writes are refused."
+          description: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota. At 100 %, writes that take space are refused."
           action: Delete keys and compact, or raise --quota-backend-bytes. See docs/operating/space.md.
+      - alert: QuoratePrefixQuotaNearlyFull
+        # A limit of 0 closes a prefix on purpose.
+        expr: |
+          max by (job, quota, resource) (
+            quorate_prefix_quota_used{job=~".*quorate.*"} / (quorate_prefix_quota_limit{job=~".*quorate.*"} > 0)
+          ) > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The quota {{ $labels.quota }} of a prefix in {{ $labels.job }} is nearly full.
+          description: The prefix uses {{ $value | humanizePercentage }} of its limit of {{ $labels.resource }}. Writes beyond the limit are refused.
+          action: Run "quorate usage", which shows the prefix beside this id. Delete keys there, or raise the limit with "quorate quota set". See docs/operating/space.md#quotas-of-prefixes.
       - alert: QuorateDiskNearlyFull
         expr: quorate_disk_free_bytes{job=~".*quorate.*"} / quorate_disk_size_bytes{job=~".*quorate.*"} < 0.1
         for: 5m
@@ -184,7 +199,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }} has raised the alarm {{ $labels.alarm }}."
-          description: After NOSPACE, writes that take space are refused. After CORRUPT, members differ. After STALE, no member serves until you decide which data to keep.
+          description: After NOSPACE, writes that take space are refused, but locks and leaders go on while the member has a reserve. After CORRUPT, members differ. After STALE, no member serves until you decide which data to keep.
           action: Run "quorate doctor". See docs/operating/space.md, or "A member is damaged" or "The alarm STALE" in docs/operating/troubleshooting.md.
       - alert: QuorateMemberIsolated
         expr: |

@@ -174,6 +174,9 @@ const sections: readonly Section[] = [
         'docs/internals/shared-directories.md',
         'docs/internals/backup-checks.md',
         'docs/internals/enforcing-limits.md',
+        'docs/internals/client.md',
+        'docs/internals/command.md',
+        'docs/internals/serving.md',
       ],
       Tests: ['docs/internals/testing.md', 'docs/internals/soak.md', 'docs/internals/power-loss.md'],
       Development: ['CONTRIBUTING.md', 'tests/README.md', 'docs/internals/cluster-versions.md'],
@@ -194,7 +197,6 @@ const sections: readonly Section[] = [
         'packages/console/README.md',
         'packages/playground/README.md',
       ],
-      Archive: ['docs/archive/older-releases.md', 'docs/archive/changelog.md'],
     },
   },
 ];
@@ -206,7 +208,6 @@ const folders = [
   'docs/operating',
   'docs/reference',
   'docs/internals',
-  'docs/archive',
 ];
 
 export function sidebar(): DefaultTheme.SidebarItem[] {

@@ -8,7 +8,7 @@ import { z } from 'zod';
 const dataDir = await mkdtemp(join(tmpdir(), 'configuration-'));
 const member = await openMember({ dataDir });
 const schema = z.object({ limit: z.int().positive() });
-const web = await member.client.values('settings/', schema, { store: 'output' }).live('web');
+const web = await member.client.values('settings/', schema).live('web');
 const edits = ['{"limit":20}', '{"limit":"many"}']; // Somebody else would make them, as by `quorate put`.
 for await (const { current, errors } of web.latest()) {
   console.log(current ?? 'not set', ...errors.map(String)); // A bad value leaves the last good one in force.

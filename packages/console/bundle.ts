@@ -7,7 +7,15 @@ import { rolldown } from 'rolldown';
 
 const directory = import.meta.dirname;
 /** What the script contains of others, whose licences demand that they are named. */
-const contained = ['preact', '@preact/signals', '@preact/signals-core', 'croner', 'diff', 'uplot'];
+const contained = [
+  'preact',
+  '@preact/signals',
+  '@preact/signals-core',
+  '@exodus/bytes',
+  'croner',
+  'diff',
+  'uplot',
+];
 
 type Bundle = ReadonlyMap<string, Uint8Array>;
 
@@ -72,7 +80,7 @@ function styleSheets(): readonly string[] {
 
 function licenses(): string {
   const licenseOf = (name: string): string =>
-    readFileSync(new URL('../LICENSE', import.meta.resolve(name)), 'utf8');
+    readFileSync(join(directory, '../../node_modules', name, 'LICENSE'), 'utf8');
   return contained.map((name) => `${name}\n\n${licenseOf(name)}`).join('\n\n');
 }
 
@@ -102,6 +110,6 @@ if (import.meta.main) {
   const { files, inputs } = await bundle({ sourceMap: false });
   mkdirSync(target, { recursive: true });
   for (const [name, bytes] of files) writeFileSync(join(target, name), bytes);
-  // release/build-console.ts lists the libraries among them.
+  // release/build.ts lists the libraries among them.
   process.stdout.write(JSON.stringify(inputs));
 }

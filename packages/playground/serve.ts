@@ -1,4 +1,5 @@
 // Makes the page and serves it on this machine. The first argument is the port; 0 takes a free one.
+import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { extname } from 'node:path';
 import { makePageFiles } from './page-files.ts';
@@ -17,8 +18,14 @@ if (!Number.isInteger(port) || port < 0 || port > 65_535) {
 }
 
 const files = await makePageFiles();
+// The page links to this guide of the documentation site. No site runs here, so its source is shown as text.
+const guide = readFileSync(new URL('../../docs/guides/one-round-trip-writes.md', import.meta.url));
 const server = createServer((request, response) => {
   const path = (request.url ?? '/').replace(/\?.*$/, '');
+  if (path === '/guides/one-round-trip-writes.html') {
+    response.writeHead(200, { 'content-type': 'text/plain; charset=utf-8' }).end(guide);
+    return;
+  }
   const name = path === '/' ? 'index.html' : path.slice(1);
   const content = files.get(name);
   if (content === undefined) {

@@ -11,7 +11,7 @@ import type { FieldShape, MessageShape, MethodShape } from './src/json/message-s
 type Enums = Map<string, Readonly<Record<string, number>>>;
 
 /** Files without a JSON form: of Quorate's own, only those have one that the console needs. */
-const binaryOnly = /^(quorate\/(?!v1\/(browse|reports|leadership|leases|sessions|versions)\.)|grpc\/)/;
+const binaryOnly = /^(quorate\/(?!v1\/(browse|quotas|reports|leadership|leases|sessions|versions)\.)|grpc\/)/;
 
 /** Returns the text of a module with the shapes of all messages and methods that have a JSON form. */
 export function describeMessages(descriptors: DescriptorSet): string {

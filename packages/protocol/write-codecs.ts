@@ -25,19 +25,7 @@ type Kind = {
 const inFile = { message: 4, enum: 5, service: 6 };
 const inMessage = { field: 2, nested: 3, enum: 4 };
 
-/** The services of which earlier releases exported a definition. */
-const definedServices: ReadonlySet<string> = new Set(
-  'Auth Cluster Diagnostics Election Expiring Health KV Lease Lock Maintenance Watch'.split(' '),
-);
-
-/** Fields that are not optional, but that programs for an earlier release leave out. Declare new fields as optional. */
-const lateFields: ReadonlySet<string> = new Set([
-  'DiagnoseResponse.plaintextUrls',
-  'HeartbeatResponse.promiseMs',
-  'MemberState.plaintextUrls',
-]);
-
-/** Optional fields that a message has only when they are set, so that it still equals one of an earlier release. */
+/** Optional fields that a message has only when they are set, so that it otherwise has just etcd's fields. */
 const sparseFields: ReadonlySet<string> = new Set(['ResponseHeader.historyId']);
 
 /** Returns the path and the text of each module, with the types, codecs and services of one file. */
@@ -101,9 +89,6 @@ class FileWriter {
       ...(isUsed('MessageCodec<')
         ? [`import { ${support.join(', ')} } from '${wire}/message-codec.ts';`]
         : []),
-      ...(isUsed('definitionOf(')
-        ? [`import { definitionOf } from '${posix.dirname(wire)}/deprecated.ts';`]
-        : []),
       ...[...this.#imports].map(([module, names]) => {
         const path = posix.relative(posix.dirname(moduleOf(name)), module);
         return `import { ${[...names].sort().join(', ')} } from '${path.startsWith('.') ? path : `./${path}`}';`;
@@ -151,7 +136,7 @@ class FileWriter {
       [
         `export const ${type}: MessageCodec<${type}> = {`,
         `  encode(${members.length === 0 ? '_message' : 'message'}, writer = new BinaryWriter()) {`,
-        ...members.flatMap((member) => this.#encoding(member, lateFields.has(`${type}.${member.property}`))),
+        ...members.flatMap((member) => this.#encoding(member)),
         '    return writer;',
         '  },',
         '  decode(input, length) {',
@@ -177,7 +162,6 @@ class FileWriter {
         ...members.map((member) => `      ${this.#created(type, member)},`),
         '    };',
         '  },',
-        `  fromPartial: (base) => ${type}.create(base),`,
         '};',
       ].join('\n'),
     ];
@@ -206,9 +190,8 @@ class FileWriter {
     return [...comment, `  ${member.property}: ${type}${initial === null ? ' | undefined' : ''};`];
   }
 
-  #encoding(member: Member, isLate: boolean): string[] {
-    const given = `message.${member.property}`;
-    const value = isLate ? `(${given} ?? ${this.#initial(member)})` : given;
+  #encoding(member: Member): string[] {
+    const value = `message.${member.property}`;
     if (member.kind === 'oneof') {
       return [
         `    switch (${value}?.$case) {`,
@@ -368,15 +351,6 @@ class FileWriter {
       ]),
       '  },',
       '};',
-      ...(definedServices.has(name)
-        ? [
-            '',
-            `/** @deprecated Use \`${variable}Service\`. */`,
-            `export const ${name}Definition = /* @__PURE__ */ definitionOf(${variable}Service);`,
-            `/** @deprecated Use \`typeof ${variable}Service\`. */`,
-            `export type ${name}Definition = typeof ${name}Definition;`,
-          ]
-        : []),
     ].join('\n');
   }
 

@@ -24,6 +24,7 @@ const mortalThreads = new URL('./mortal-threads.ts', import.meta.url).href;
 export async function startChaosCluster(
   options: ChaosOptions,
   stack: AsyncDisposableStack,
+  flags: readonly string[] = [],
 ): Promise<ChaosCluster> {
   const network = new Network(stack.use(new PreciseClock()));
   const cluster = await TestCluster.prepare({
@@ -31,10 +32,14 @@ export async function startChaosCluster(
     electionTimeoutMs: 500,
     flags: [
       ...memberFlags,
+      ...flags,
       `--engine=${options.engine}`,
       `--replication=${options.replication}`,
       `--reads=${options.reads}`,
     ],
+    // An old member that starts late would otherwise find a cluster version that it does not understand.
+    flagsOf: (index) =>
+      options.oldMembers > 0 && index >= options.oldMembers ? ['--hold-cluster-version'] : [],
     environment: { NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${mortalThreads}` },
     exposePeer: async (name, port) => stack.use(await LinkProxy.forPeers(network, name, port)).port,
   });

@@ -8,8 +8,8 @@ export type ChaosOptions = {
   readonly members: number;
   /** How many of the members run the latest release instead of this checkout. */
   readonly oldMembers: number;
-  /** `calls` are reads, writes and watches. With `locks`, processes contend for one lock. */
-  readonly workload: 'calls' | 'locks';
+  /** `calls` are reads, writes and watches. With `locks`, processes contend for one lock. `tenants` meet quotas and a full store. */
+  readonly workload: 'calls' | 'locks' | 'tenants';
   /** How many keys are written before the faults, beside the few that clients use. */
   readonly keys: number;
   readonly seed: number;
@@ -37,8 +37,11 @@ export function parseChaosOptions(argv: readonly string[]): ChaosOptions {
     )
     .option('--old-members <count>', 'how many of them run the latest release', integerOf, 0)
     .addOption(
-      new Option('--workload <kind>', 'reads, writes and watches, or processes that contend for one lock')
-        .choices(['calls', 'locks'])
+      new Option(
+        '--workload <kind>',
+        'reads, writes and watches; processes that contend for one lock; or tenants under quotas in a store that fills',
+      )
+        .choices(['calls', 'locks', 'tenants'])
         .default('calls'),
     )
     .option('--keys <count>', 'fills the store first, with values of 256 bytes', integerOf, 0)
@@ -74,7 +77,10 @@ export function parseChaosOptions(argv: readonly string[]): ChaosOptions {
     command.error('error: --faults power-loss has neither --old-members nor --workload.');
   }
   if (rest.oldMembers > Number(members)) command.error('error: --old-members must be at most --members.');
-  if (rest.workload === 'locks' && rest.keys > 0) command.error('error: --workload locks has no --keys.');
+  if (rest.workload !== 'calls' && rest.keys > 0)
+    command.error(`error: --workload ${rest.workload} has no --keys.`);
+  if (rest.workload === 'tenants' && rest.oldMembers > 0)
+    command.error('error: --workload tenants has no --old-members, because they have no quotas.');
   const needy =
     rest.faults === faultKinds || rest.faults === 'power-loss'
       ? undefined
@@ -94,7 +100,7 @@ export function commandOf(options: ChaosOptions): string {
     faults === 'power-loss' ? `--losses ${options.losses}` : `--minutes ${options.minutes}`,
     `--members ${options.members}`,
     ...(options.oldMembers > 0 ? [`--old-members ${options.oldMembers}`] : []),
-    ...(options.workload === 'locks' ? ['--workload locks'] : []),
+    ...(options.workload === 'calls' ? [] : [`--workload ${options.workload}`]),
     `--keys ${options.keys}`,
     `--seed ${options.seed}`,
     `--engine ${options.engine}`,

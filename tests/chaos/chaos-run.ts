@@ -21,6 +21,15 @@ import { accessThrough, type StoreAccess } from './store-access.ts';
 /** The result of one check: an explanation of the violation, or null. */
 export type Check = { readonly property: string; readonly problem: string | null };
 
+/** The result of a workload that has no history of calls. */
+export type WorkloadOutcome = {
+  readonly checks: readonly Check[];
+  /** The number of writes of each program. */
+  readonly writes: ReadonlyMap<string, number>;
+  /** The directory with data and logs, if it is kept. */
+  readonly kept: string | null;
+};
+
 export type ChaosFigures = {
   readonly answered: number;
   readonly unknown: number;

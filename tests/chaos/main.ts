@@ -5,6 +5,7 @@ import { runLockChaos } from './locks/lock-chaos.ts';
 import { runPowerLosses } from './power/power-losses.ts';
 import { missingVolatileDisks } from './power/volatile-disk.ts';
 import { drawSchedule, type Fault, faultText } from './schedule.ts';
+import { runTenantChaos } from './tenants/tenant-chaos.ts';
 
 // The reader of the output, such as `head`, may close the pipe early.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
@@ -27,14 +28,15 @@ if (options.faults === 'power-loss') {
     durationMs: options.minutes * 60_000,
     kinds: options.faults,
   });
-  const run = options.workload === 'locks' ? lockChaos : chaos;
+  const run = options.workload === 'calls' ? chaos : workloadChaos;
   process.exitCode = options.dryRun ? printSchedule(faults) : await run(options, faults);
 }
 
-async function lockChaos(chosen: ChaosOptions, schedule: readonly Fault[]): Promise<0 | 1> {
+async function workloadChaos(chosen: ChaosOptions, schedule: readonly Fault[]): Promise<0 | 1> {
   console.log(`${commandOf(chosen)}  (commit ${checkoutCommit()})`);
-  const { checks, writes, kept } = await runLockChaos(chosen, schedule, (line) => console.log(`  ${line}`));
-  console.log(`\nfenced writes: ${[...writes].map(([name, count]) => `${name} ${count}`).join(', ')}`);
+  const run = chosen.workload === 'locks' ? runLockChaos : runTenantChaos;
+  const { checks, writes, kept } = await run(chosen, schedule, (line) => console.log(`  ${line}`));
+  console.log(`\nwrites: ${[...writes].map(([name, count]) => `${name} ${count}`).join(', ')}`);
   for (const { property, problem } of checks) {
     console.log(problem === null ? `ok: ${property}` : `VIOLATED: ${property}\n${problem}`);
   }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { connect, createServer, type Server, Socket } from 'node:net';
+import { Duplex } from 'node:stream';
 import { after, describe, test } from 'node:test';
 import { LinkProxy, Network, PreciseClock } from '@quorate/bench';
 import * as wire from '@quorate/protocol/peer';
@@ -152,6 +153,27 @@ describe('the network between processes', () => {
       witness.say('3');
       await witness.hears('3');
       assert.equal(echo.received, '13');
+    });
+  });
+
+  test('a reset closes a connection whose end is being forwarded', async (context) => {
+    const network = new Network(clock);
+    await connected(network, async (echo, proxy) => {
+      using caller = new Caller(proxy.port);
+      caller.say('1');
+      await caller.hears('1');
+      let hasClosed = false;
+      const end = context.mock.method(Socket.prototype, 'end', function (this: Socket) {
+        if (this.localPort === proxy.port) {
+          this.on('close', () => (hasClosed = true));
+          // Node.js has begun the shutdown by then, and the event loop has not completed it.
+          process.nextTick(() => process.nextTick(() => network.resetAll()));
+        }
+        return Duplex.prototype.end.call(this);
+      });
+      for (const socket of echo.sockets) socket.end();
+      await eventually('the socket of the proxy is closed', () => assert(hasClosed));
+      end.mock.restore();
     });
   });
 

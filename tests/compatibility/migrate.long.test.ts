@@ -176,6 +176,15 @@ describe('quorate migrate', { skip: missingCommand('etcd', 'etcd-server') }, () 
     assert.match(refused.stderr, /cannot read the target: .*password/);
   });
 
+  test('names allow-plaintext before it copies anything, if the new members would be open to a network', async () => {
+    await using world = await setUp();
+    const exposed = ['--initial-cluster=n1=http://10.0.0.1:2380', '--client-urls=n1=http://10.0.0.1:2379'];
+    assert.match(problems(await world.report(1, ...exposed)), /^flags failure: .* or set --allow-plaintext /);
+    assert.deepEqual(await readdir(world.directory), []);
+    const { members } = await world.report(0, ...exposed, '--', '--allow-plaintext');
+    assert.ok(members[0]?.flags.includes('--allow-plaintext'));
+  });
+
   test('the comparison names each kind of difference, and needs two clusters that answer', async () => {
     await using one = await setUp();
     await using other = await setUp();

@@ -123,6 +123,8 @@ describe('jobs, backups and users in the console', { skip: noBrowser }, () => {
     const user = page.getByRole('row', { name: /^ada/ });
     await change(page, 'Add a role', { Name: markup });
     await change(role, 'Grant a permission', { 'Applies to': 'all' });
+    // A dialog that opens on the old row would report the first grant as another user's change.
+    await role.getByText('read all keys').waitFor();
     await change(role, 'Grant a permission', { Access: 'READWRITE', 'Prefix or key': 'team/' });
     await change(page, 'Add a user', { Name: 'ada', 'New password': 'one', 'Repeat it': 'one' });
     await change(user, 'Set password', { 'New password': 'two', 'Repeat it': 'two' });

@@ -110,8 +110,8 @@ describe("BullMQ's queues in the console", { skip: noBrowser }, () => {
     await capture(page, 'bullmq-list');
     await page.getByRole('link', { name }).click();
     await expectRows(page, 'Latest failures', [
-      `b/<b> TIME ${markup} ${longWord}`,
-      'a TIME The mail server refused the address',
+      `b/<b> job TIME ${markup} ${longWord}`,
+      'a job TIME The mail server refused the address',
     ]);
     assert.doesNotMatch(await page.content(), /secret-/);
     assert.equal(await page.locator('main img').count(), 0);

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { rm, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { RunningCommand } from '../compatibility/harness/running-command.ts';
 import { noBrowser } from '../system/harness/chromium.ts';
@@ -18,7 +19,10 @@ test('the console of a shared store asks for the login, edits a key, and outlive
   const user = { name: 'root', password: 'secret' };
   const [host, survivor] = [await processes.open({ user }), await processes.open({ user, thread: true })];
   await survivor.call('put', 'orders/1', 'new');
-  await quorate('user', 'add', 'root:secret');
+  const passwordFile = `${processes.dataDir}.password`;
+  await writeFile(passwordFile, user.password);
+  await quorate('user', 'add', 'root', '--new-password-file', passwordFile);
+  await rm(passwordFile);
   await quorate('user', 'grant-role', 'root', 'root');
   await quorate('auth', 'enable');
   await using proxy = new RunningCommand(process.execPath, [command, 'console', ...target, '--json']);

@@ -39,3 +39,46 @@ test('a full store names its largest prefixes, and the page Usage leads into the
   await page.keyboard.press('Enter');
   await page.getByRole('link', { name: 'sessions/' }).waitFor();
 });
+
+test('the page Usage shows the quotas around its prefix, the fullest first', {
+  skip: noBrowser,
+}, async () => {
+  await using cluster = await TestCluster.start({ secure: false, members: 1 });
+  await using browser = await ConsoleBrowser.open();
+  const { client } = cluster;
+  for (const key of ['tenants/a/1', 'tenants/a/2', 'tenants/b/1', 'other/1']) await client.put(key, 'v');
+  await client.quotas.set('tenants/', { maxBytes: 1_048_576 });
+  await client.quotas.set('tenants/a/', { maxKeys: 2, maxBytes: 2_048 });
+  await client.quotas.set('<b>old</b>', { maxKeys: 0 });
+  const page = await browser.visit(cluster.member(0).endpoint, '#/usage');
+  const quotas = page.getByRole('region', { name: 'Quotas' });
+  await quotas.getByRole('row', { name: 'tenants/a/ full 2 2 24 B 2 KiB' }).waitFor();
+  await quotas.getByRole('row', { name: '<b>old</b> closed 0 0 0 B –' }).waitFor();
+  assert.deepEqual(await quotas.getByRole('link').allTextContents(), [
+    'tenants/a/',
+    'tenants/',
+    '<b>old</b>',
+  ]);
+  await browser.capture(page, 'usage-quotas');
+  await quotas.getByRole('link', { name: 'tenants/a/' }).click();
+  await page.getByRole('link', { name: 'tenants/a/1' }).waitFor();
+  await quotas.waitFor();
+  assert.deepEqual(await quotas.getByRole('link').allTextContents(), ['tenants/a/', 'tenants/']);
+});
+
+test('the page Usage works in a cluster that is held at version 6', { skip: noBrowser }, async () => {
+  await using cluster = await TestCluster.start({
+    secure: false,
+    members: 1,
+    flags: ['--hold-cluster-version'],
+  });
+  await using browser = await ConsoleBrowser.open();
+  await cluster.client.put('a/1', 'v');
+  const page = await browser.visit(cluster.member(0).endpoint, '#/usage');
+  await page.getByRole('link', { name: 'a/' }).waitFor();
+  const listed = page.waitForResponse(/quotas\/list/);
+  await page.getByRole('button', { name: 'Measure again' }).click();
+  assert.equal((await (await listed).json()).code, 12);
+  await page.getByRole('link', { name: 'a/' }).waitFor();
+  assert.doesNotMatch(await page.locator('main').innerText(), /quotas/i);
+});

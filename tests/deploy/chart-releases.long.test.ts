@@ -67,11 +67,11 @@ describe('releases of the Helm chart', { skip: missingKubernetes || missingRelea
     return path;
   }
 
-  /** What an upgrade must keep. The cluster id follows from the pods' options, and is stored on the volumes. */
+  /** What an upgrade must keep. The cluster id follows from the options in the pods' template, and is stored on the volumes. */
   async function identity() {
     for (const ordinal of [0, 1, 2]) await pod(`shop-quorate-${ordinal}`);
     const lists = await Promise.all([
-      ...['services', 'persistentvolumeclaims', 'pods'].map(async (kind) => get(kind)),
+      ...['services', 'persistentvolumeclaims'].map(async (kind) => get(kind)),
       get('statefulsets', 'apis/apps'),
       get('poddisruptionbudgets', 'apis/policy'),
       get('networkpolicies', 'apis/networking.k8s.io'),
@@ -82,11 +82,15 @@ describe('releases of the Helm chart', { skip: missingKubernetes || missingRelea
   }
 
   for (const [name, entry] of Object.entries({ alone: null, subchart: {}, alias: { alias: 'sessions' } })) {
-    test(`an upgrade from 0.5.0 changes no object: ${name}`, async () => {
+    test(`an upgrade from 0.5.0 changes only the listeners and the wait for the backup: ${name}`, async () => {
       await enter(name);
       const wrap = async (source: string) => (entry === null ? source : application(source, entry));
       await deploy(await wrap(oldChart));
       const installed = await identity();
+      const [container] = installed.find(({ spec }) => spec?.template).spec.template.spec.containers;
+      container.env = container.env.filter((variable) => variable.name !== 'QUORATE_WAIT_FOR_BACKUP');
+      for (const variable of container.env.filter((each) => each.name.startsWith('QUORATE_LISTEN_')))
+        variable.value = variable.value.replace('0.0.0.0', '[::]');
       for (const flags of ['--reuse-values', '--reset-values']) {
         await deploy(await wrap(chart), flags);
         assert.deepEqual(await identity(), installed, flags);

@@ -53,7 +53,7 @@ describe('the Helm chart', { skip: missingKubernetes }, () => {
   });
 
   test('takes the values of the guide', () => {
-    const values = `${new Guide('deploy/helm/README.md').block('keySecret')}  wait-for-backup: false\n`;
+    const values = `${new Guide('deploy/helm/README.md').block('keySecret')}  allow-plaintext: true\n`;
     const { spec } = objectsOf(render(values, 'shop'))['StatefulSet/shop-quorate'];
     const [{ image, env, envFrom, volumeMounts }] = spec.template.spec.containers;
     assert.equal(image, 'registry.example.com/quorate:1.0');
@@ -62,7 +62,7 @@ describe('the Helm chart', { skip: missingKubernetes }, () => {
       QUORATE_BACKUP_URL: 's3://backups/quorate',
       QUORATE_BACKUP_KEY_FILE: '/backup/backup.key',
       QUORATE_QUOTA_BACKEND_BYTES: '4294967296',
-      QUORATE_WAIT_FOR_BACKUP: 'false',
+      QUORATE_ALLOW_PLAINTEXT: 'true',
     });
     assert.deepEqual(envFrom, [{ secretRef: { name: 'quorate-bucket' } }]);
     assert.equal(volumeMounts['/backup'].name, 'backup');

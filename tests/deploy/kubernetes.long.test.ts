@@ -186,6 +186,7 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     'fe71e518',
     '730d4367',
     'c562569a',
+    'e526807e',
   ]) {
     test(`is applied over the manifests of ${release}`, { skip: missingRelease(release) }, async () => {
       const guide = new Guide('docs/operating/upgrades.md', plane.directory);
@@ -277,32 +278,11 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     writer.assertContained(items.map((item) => `${item.keyText()}=${item.text()}`));
   });
 
-  test('is restored by the guide for older images', async () => {
-    await writer.stop();
+  test('verifies a backup in a pod, which needs a writable /tmp', async () => {
     const bucket = await writeSmallBackup(plane.directory);
-    const guide = new Guide('docs/archive/older-releases.md');
-    const [idle, restore, start] = guide.blocks('kubectl patch', 'kubectl exec', 'rollout undo');
-    await guide.succeeds(setUp + idle);
-    await eventually('the pods are idle', () =>
-      assert.equal(node.pods.filter(({ container }) => container.command !== undefined).length, 3),
-    );
-    // No kubelet serves `kubectl exec`.
-    const calls = await guide.succeeds(`kubectl() { echo "$2|$6"; }\n${restore}`);
-    for (const [name, script] of calls
-      .trim()
-      .split('\n')
-      .map((call) => call.split('|'))) {
-      const pod = node.pod(name);
-      const { from } = pod.options.mounts.find(({ to }) => to === '/tmp') ?? assert.fail();
-      await guide.succeeds(`cp -r --no-preserve=mode ${bucket} ${from}`);
-      await pod.exec(script.replace('s3://backups/quorate', 'file:///tmp/bucket'));
-    }
-    await guide.succeeds(setUp + start);
-    await members(3);
-    assert.equal((await client.get('color'))?.text(), 'blue');
     const member = node.pod('quorate-1');
     const { from } = member.options.mounts.find(({ to }) => to === '/tmp') ?? assert.fail();
-    await guide.succeeds(`cp -r --no-preserve=mode ${bucket} ${from}`);
+    await new Guide('docs/operating/restore.md').succeeds(`cp -r --no-preserve=mode ${bucket} ${from}`);
     await member.exec('quorate backup verify file:///tmp/bucket');
   });
 

@@ -47,6 +47,7 @@ describe('Prometheus', { skip: missingCommand('promtool', 'prometheus') }, () =>
     await using cluster = await TestCluster.start({ secure: true, flags });
     await using prometheus = await Prometheus.start(cluster, rulesFile);
     await cluster.client.put('a', 'b');
+    await cluster.client.quotas.set('a', { maxKeys: 10 });
     const lease = await quorate(['lease', 'grant', '600'], { environment: cluster.environment() });
     assert.equal(lease.code, 0, lease.stderr);
     // An error, for the panel that shows errors.

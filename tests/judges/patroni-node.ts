@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { chown, mkdir, open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { endWithTests, runCommand } from '../system/harness/command.ts';
+import { endWithTests, runCommand, succeed } from '../system/harness/command.ts';
 
 const postgresVersions = '/usr/lib/postgresql';
 
@@ -96,6 +96,12 @@ export class PatroniNode {
     return members;
   }
 
+  /** Turns the maintenance mode of all nodes on or off, and waits until they have followed. */
+  async pause(isPaused: boolean): Promise<void> {
+    const command = isPaused ? 'pause' : 'resume';
+    await succeed('patronictl', ['--config-file', this.#configurationFile, command, '--wait']);
+  }
+
   /** Runs a statement, and returns what it prints. Rejects if it fails. */
   async query(statement: string): Promise<string> {
     const { programs, postgresPort } = this.#options;
@@ -103,7 +109,9 @@ export class PatroniNode {
     const args = ['--no-psqlrc', '--tuples-only', '--no-align', '--command', statement, url];
     const { code, stdout, stderr } = await runCommand(join(programs, 'psql'), args);
     if (code !== 0) {
-      const log = (await readFile(this.#logFile, 'utf8')).slice(-6_000);
+      // An absent store fills the log with retries, which would hide the cause.
+      const retries = /^.*(?:NewConnectionError|Reconnection allowed).*\n/gm;
+      const log = (await readFile(this.#logFile, 'utf8')).replace(retries, '').slice(-6_000);
       assert.fail(`${stderr}The log of Patroni ends with:\n${log}`);
     }
     return stdout.trim();

@@ -77,6 +77,7 @@ function argumentsOf(detector: Detector): readonly string[] {
         // Only their own mutations ask for these programs, which would change the seeds that the others rely on.
         '--no-http',
         '--no-services',
+        '--no-quotas',
         ...further,
       ];
     }
@@ -184,7 +185,7 @@ function lastJson(text: string): unknown {
 async function runNode(args: readonly string[], environment: Readonly<Record<string, string>>): Promise<Run> {
   const child = spawn(process.execPath, ['--conditions=quorate-source', ...args], {
     cwd: root,
-    // Tests of properties run as often as in `npm run test:long`: what they find may be rare.
+    // Tests of properties run as often as in `npm run suite -- long`: what they find may be rare.
     env: { ...process.env, NODE_TEST_CONTEXT: undefined, QUORATE_PROPERTY_RUNS: '600', ...environment },
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: detectorMaxMs,

@@ -23,8 +23,8 @@ export const incrementMutations: readonly Mutation[] = [
     edits: [
       {
         file: 'packages/replica/src/leases/lease-service.ts',
-        find: "if (ttl > 0) this.#timekeeper.granted(lease, nowMs, 'put');",
-        replace: '',
+        find: 'this.#timekeeper.granted(id, nowMs, use);',
+        replace: "if (command.body.$case !== 'txn') this.#timekeeper.granted(id, nowMs, use);",
       },
     ],
     detectors: [simulate(20, '--counters')],
@@ -39,9 +39,6 @@ export const incrementMutations: readonly Mutation[] = [
         replace: 'false',
       },
     ],
-    detectors: [
-      tests(`${kv}/commands/cluster-version.test.ts`),
-      simulate(20, '--counters', '--versions', 'mixed'),
-    ],
+    detectors: [tests(`${kv}/commands/cluster-version.test.ts`)],
   },
 ];

@@ -153,8 +153,8 @@ export const leaseMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${replica}/leases/lease-service.ts`,
-        find: "        if (response?.$case === 'putWithTtl') this.#timekeeper.granted(response.lease, nowMs, 'put');\n",
-        replace: '',
+        find: 'this.#timekeeper.granted(id, nowMs, use);',
+        replace: "if (command.body.$case !== 'putWithTtl') this.#timekeeper.granted(id, nowMs, use);",
       },
     ],
     detectors: [simulateOnly('lessors', 100, '--operations', '60')],

@@ -15,6 +15,7 @@ import { operationsMutations } from './operations-mutations.ts';
 import { permissionMutations } from './permission-mutations.ts';
 import { plainMutations } from './plain-mutations.ts';
 import { powerMutations } from './power-mutations.ts';
+import { quotaMutations } from './quota-mutations.ts';
 import { raftMutations } from './raft-mutations.ts';
 import { readMutations } from './read-mutations.ts';
 import { replicaMutations } from './replica-mutations.ts';
@@ -36,6 +37,7 @@ export const mutations: readonly Mutation[] = [
   ...powerMutations,
   ...storeMutations,
   ...incrementMutations,
+  ...quotaMutations,
   ...orderMutations,
   ...checkpointMutations,
   ...snapshotContentMutations,

@@ -172,7 +172,7 @@ export const permissionMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${replica}/nilext/fast-writes.ts`,
-        find: ' || this.#authChangeIndex > store.appliedIndex',
+        find: ' || this.#restrictionIndex > store.appliedIndex',
         replace: '',
       },
     ],

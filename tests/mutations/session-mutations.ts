@@ -61,12 +61,12 @@ export const sessionMutations: readonly Mutation[] = [
     fault: 'a client adds up acknowledgements of different terms',
     edits: [
       {
-        file: 'packages/protocol/src/acknowledgements.ts',
+        file: 'packages/client/src/batching/acknowledgements.ts',
         find: '    this.#terms.set(term, known);\n',
         replace: '    this.#terms.set(term, known);\n    this.#terms.set(term + 1, known);\n',
       },
     ],
-    detectors: [tests('packages/protocol/src/acknowledgements.test.ts'), simulated],
+    detectors: [tests('packages/client/src/batching/acknowledgements.test.ts'), simulated],
   },
   {
     name: 'durability-log-not-frozen',

@@ -1,4 +1,4 @@
-import { type Mutation, simulate } from './mutation.ts';
+import { type Mutation, simulate, tests } from './mutation.ts';
 
 const readSet = 'packages/client/src/transact/read-set.ts';
 const run = 'packages/client/src/transact/transaction-run.ts';
@@ -10,8 +10,7 @@ const services = [
   ...['--members', '3', '--duration', '6000'],
 ];
 const current = simulate(20, ...services, '--versions', 'current');
-/** Below cluster version 5, a range takes a comparison for each key. */
-const mixed = simulate(20, ...services, '--versions', 'mixed');
+const readSetTests = tests('packages/client/src/transact/read-set.test.ts');
 const keyComparison = "modRevision === 0 ? missing(key) : compare(key, 'modRevision', '=', modRevision)";
 const alwaysTrue = "compare(key, 'modRevision', '>', -1)";
 
@@ -44,21 +43,21 @@ export const transactMutations: readonly Mutation[] = [
     detectors: [current],
   },
   {
-    name: 'old-transact-ignores-newer-keys-of-a-range',
-    fault: 'below cluster version 5, a transaction misses an insertion into a range that it has read',
+    name: 'etcd-transact-ignores-newer-keys-of-a-range',
+    fault: 'at etcd, a transaction misses an insertion into a range that it has read',
     edits: [{ file: readSet, find: 'all.push(noNewerKey, ...', replace: 'all.push(...' }],
-    detectors: [mixed],
+    detectors: [readSetTests],
   },
   {
-    name: 'old-transact-ignores-deleted-keys-of-a-range',
-    fault: 'below cluster version 5, a transaction misses a deletion in a range that it has read',
+    name: 'etcd-transact-ignores-deleted-keys-of-a-range',
+    fault: 'at etcd, a transaction misses a deletion in a range that it has read',
     edits: [{ file: readSet, find: ', ...keys.map((key) => exists(key)))', replace: ')' }],
-    detectors: [mixed],
+    detectors: [readSetTests],
   },
   {
     name: 'transact-ignores-its-guard',
     fault: 'a former leader commits a transaction that `held` guards',
-    edits: [{ file: run, find: ', ...this.#guards, ...attempt.guards],', replace: '],' }],
+    edits: [{ file: run, find: ', ...this.#guards, ...attempt.guards];', replace: '];' }],
     detectors: [current],
   },
   {

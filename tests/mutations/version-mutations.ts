@@ -4,7 +4,6 @@ const version = 'packages/replica/src/version';
 const table = 'packages/kv/src/commands/cluster-version.ts';
 const versionTests = tests(`${version}/cluster-version.test.ts`);
 const short = ['--duration', '4000', '--operations', '80', '--watchers', '0', '--lessors', '0'];
-const fromVersion1 = simulate(100, '--versions', '1', '--mode', 'pipelined', ...short);
 const mixed = simulate(300, '--versions', 'mixed', ...short);
 
 /** Faults in the gate of the cluster version, and in its raise. */
@@ -19,25 +18,25 @@ export const versionMutations: readonly Mutation[] = [
         replace: 'null',
       },
     ],
-    detectors: [fromVersion1, versionTests],
+    detectors: [mixed, versionTests],
   },
   {
     name: 'kind-with-low-version',
     fault: 'a batch of writes counts as a command of the oldest release',
     edits: [{ file: table, find: 'writeBatch: 2,', replace: 'writeBatch: 1,' }],
-    detectors: [fromVersion1],
+    detectors: [mixed],
   },
   {
     name: 'session-with-low-version',
     fault: 'a write in a session reaches members that skip the session, and would execute a retry again',
     edits: [{ file: table, find: 'hasSession || hasUser ? 2 : 1', replace: 'hasUser ? 2 : 1' }],
-    detectors: [fromVersion1, versionTests],
+    detectors: [mixed, versionTests],
   },
   {
     name: 'author-with-low-version',
     fault: "a user's write reaches members that skip its author",
     edits: [{ file: table, find: 'hasSession || hasUser ? 2 : 1', replace: 'hasSession ? 2 : 1' }],
-    detectors: [fromVersion1, versionTests],
+    detectors: [mixed, versionTests],
   },
   {
     name: 'learners-not-asked',
@@ -57,7 +56,7 @@ export const versionMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${version}/version-raiser.ts`,
-        find: "reason === 'new-cluster' ? asked.filter(({ announced }) => announced !== null) : asked",
+        find: 'isNew ? asked.filter(({ announced }) => announced !== null) : asked',
         replace: 'asked.filter(({ announced }) => announced !== null)',
       },
     ],
@@ -69,11 +68,11 @@ export const versionMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${version}/version-raiser.ts`,
-        find: "announced.isHolding && reason !== 'request'",
+        find: '(isHeld && !isForced)',
         replace: 'false',
       },
     ],
-    detectors: [mixed, versionTests],
+    detectors: [versionTests],
   },
   {
     name: 'raise-without-delay',
@@ -85,7 +84,7 @@ export const versionMutations: readonly Mutation[] = [
         replace: 'true',
       },
     ],
-    detectors: [mixed, versionTests],
+    detectors: [versionTests],
   },
   {
     name: 'format-marked-early',
@@ -121,6 +120,23 @@ export const versionMutations: readonly Mutation[] = [
         replace: 'if (this.lacksHistoryId)',
       },
     ],
-    detectors: [mixed, versionTests],
+    detectors: [versionTests],
+  },
+  {
+    name: 'serves-before-the-raise',
+    fault: 'a member serves clients while it waits for the raise to version 6',
+    edits: [
+      {
+        file: 'packages/api/src/pipeline/pipeline.ts',
+        find: 'await awaitServedVersion(member, context);',
+        replace: ';',
+      },
+      {
+        file: 'packages/api/src/pipeline/pipeline.ts',
+        find: 'await awaitServedVersion(member, context.call());',
+        replace: ';',
+      },
+    ],
+    detectors: [mixed],
   },
 ];

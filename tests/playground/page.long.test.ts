@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Page } from 'playwright-core';
+import { pageOf } from '../../docs/.vitepress/pages.ts';
 import { noBrowser } from '../system/harness/chromium.ts';
 import { OpenedPage } from './opened-page.ts';
 
@@ -81,6 +82,52 @@ describe('the playground in a browser', { skip: noBrowser }, () => {
     await page.getByRole('region', { name: `Member ${leader}` }).waitFor();
     const overflow = await page.evaluate('document.documentElement.scrollWidth - innerWidth');
     assert.equal(overflow, 0, 'nothing is wider than the screen');
+    await page.close();
+  });
+
+  test('reaches each member by Tab, and selects it by Enter or Space', async () => {
+    const page = await playground.visit('?lesson=election');
+    await page.getByText('Change the members').focus();
+    for (const [name, key] of [
+      ['n1', 'Enter'],
+      ['n2', 'Space'],
+      ['n3', 'Enter'],
+    ]) {
+      await page.keyboard.press('Tab');
+      assert.equal(await page.locator('.member:focus .name').textContent(), name);
+      await page.keyboard.press(key);
+      await page.getByRole('region', { name: `Member ${name}` }).waitFor();
+    }
+    await page.close();
+  });
+
+  test('says that a run has ended, and plays it again', async () => {
+    const page = await playground.visit('?members=3&seed=5');
+    // Without members that run, nothing happens any more, so one step leads to the end.
+    for (const name of ['n1', 'n2', 'n3']) {
+      await page.getByRole('button', { name: `${name}, follower` }).click();
+      await page.getByRole('button', { name: 'Cut power', exact: true }).click();
+    }
+    await page.getByRole('button', { name: 'Step', exact: true }).click();
+    const message = page.getByText('A run ends after 180 simulated seconds');
+    await message.waitFor();
+    await page.getByRole('button', { name: 'Play again' }).click();
+    await message.waitFor({ state: 'detached' });
+    await waitForLeader(page);
+    await page.close();
+  });
+
+  test('says that it has no nilext, and links to the guide, here and on the site', async () => {
+    const page = await playground.visit('');
+    const link = page.getByRole('link', { name: 'nilext mode' });
+    const onSite = new URL(await link.getAttribute('href'), 'http://localhost/below/playground/index.html');
+    assert.equal(
+      onSite.pathname,
+      `/below/${pageOf('docs/guides/one-round-trip-writes.md').replace(/md$/, 'html')}`,
+    );
+    const [guide] = await Promise.all([page.waitForEvent('popup'), link.click()]);
+    await guide.getByText('One-round-trip writes (nilext)').waitFor();
+    await guide.close();
     await page.close();
   });
 

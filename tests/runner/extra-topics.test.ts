@@ -13,7 +13,7 @@ const root = join(import.meta.dirname, '../..');
 test('a change calls for the topics that it can break', () => {
   for (const [path, names] of [
     ['release/stage.ts', ['packaging', 'neighbours', 'windows']],
-    ['packages/protocol/src/start-worker.ts', ['packaging', 'neighbours']],
+    ['packages/protocol/src/runtime/start-worker.ts', ['packaging', 'neighbours']],
     ['packages/kv/src/engine/read-thread.ts', ['neighbours']],
     ['deploy/debian/build.ts', ['packaging']],
     ['packages/kv/package.json', ['packaging']],

@@ -16,7 +16,7 @@ export const rollingUpgradeFile = 'tests/system/rolling-upgrade.long.test.ts';
 
 const build = ['package.json', 'package-lock.json', 'bin/**', 'release/*.{ts,js,json}'];
 const sharedDirectory = [
-  'packages/cli/src/embedded/shared/**',
+  'packages/embedded/src/shared/**',
   'packages/grpc/src/socket-path.ts',
   'packages/server/src/platform/{directory-sockets,host-aware-file-system}.ts',
   'packages/server/src/lifecycle/directory-host.ts',
@@ -31,8 +31,8 @@ export const extraTopics: readonly ExtraTopic[] = [
     ],
     sources: [
       ...build,
-      'packages/{protocol/src/realms,client/src/clock}.ts',
-      'packages/{protocol/src/start-worker,protocol/src/files/open-file,storage/src/node-file-system}.ts',
+      'packages/{protocol/src/runtime/realms,client/src/clock}.ts',
+      'packages/{protocol/src/runtime/start-worker,protocol/src/runtime/open-file,storage/src/node-file-system}.ts',
       '.npmrc',
       'tsconfig*.json',
       'packages/*/{package.json,tsconfig*.json,bin/**}',
@@ -40,7 +40,7 @@ export const extraTopics: readonly ExtraTopic[] = [
       'README.md',
       'docs/getting-started/install.md',
       'tests/deploy/{boot-host.sh,private-host.ts}',
-      'packages/cli/src/embedded/shared/thread/**',
+      'packages/embedded/src/shared/thread/**',
       'packages/kv/src/engine/**/*-worker.ts',
       'tests/system/harness/{installed-package,first-steps,runtimes,shared-counter}.ts',
     ],
@@ -51,8 +51,8 @@ export const extraTopics: readonly ExtraTopic[] = [
     sources: [
       ...build,
       ...sharedDirectory,
-      'packages/{protocol/src/realms,client/src/clock}.ts',
-      'packages/{protocol/src/start-worker,protocol/src/files/open-file,storage/src/node-file-system}.ts',
+      'packages/{protocol/src/runtime/realms,client/src/clock}.ts',
+      'packages/{protocol/src/runtime/start-worker,protocol/src/runtime/open-file,storage/src/node-file-system}.ts',
       'packages/kv/src/{engine,snapshot}/*-{thread,worker,checkpointer}.ts',
       'tests/system/neighbours/**',
       'tests/system/harness/{installed-package,loopback-*}.ts',
@@ -65,7 +65,7 @@ export const extraTopics: readonly ExtraTopic[] = [
       ...build,
       ...sharedDirectory,
       'packages/storage/src/{node-*,data-directory*,direct-file*}',
-      'packages/cli/src/command-line/up/**',
+      'packages/cli/src/up/**',
       'tests/system/harness/wine.ts',
     ],
   },
@@ -95,7 +95,6 @@ export const extraTopics: readonly ExtraTopic[] = [
     sources: [
       'deploy/{helm,kubernetes,monitoring}/**',
       'packages/server/src/lifecycle/{discovery,joining}/**',
-      'docs/archive/older-releases.md',
       'docs/operating/{recover-in-pods,upgrades}.md',
       'docs/guides/embedded-deployment.md',
       'tests/deploy/harness/**',
@@ -109,7 +108,7 @@ export const extraTopics: readonly ExtraTopic[] = [
       'packages/protocol/proto/**',
       'packages/server/src/fronts/grpc/**',
       'packages/backup/src/etcd/**',
-      'packages/cli/src/command-line/migrate/**',
+      'packages/cli/src/migrate/**',
       'tests/judges/**',
     ],
   },
@@ -121,7 +120,7 @@ export const extraTopics: readonly ExtraTopic[] = [
       'packages/api/src/{browse,reports}/**',
       'packages/adapters/src/bullmq/store/layout.ts',
       'packages/server/src/fronts/http/**',
-      'packages/cli/src/command-line/console/**',
+      'packages/cli/src/console/**',
       'docs/{.vitepress,typedoc}/**',
       'tests/{console,playground}/**',
       'tests/system/harness/chromium.ts',
@@ -159,7 +158,7 @@ export const extraTopics: readonly ExtraTopic[] = [
   {
     name: 'soak-and-bench',
     tests: ['tests/soak/**/*.long.test.ts', 'tests/system/bench.long.test.ts'],
-    sources: ['tests/soak/**', 'packages/bench/src/**', 'packages/cli/src/command-line/bench/**'],
+    sources: ['tests/soak/**', 'packages/bench/src/**', 'packages/cli/src/bench/**'],
   },
 ];
 

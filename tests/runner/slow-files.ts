@@ -20,7 +20,6 @@ export const slowFiles: readonly string[] = [
   'tests/system/windows.long.test.ts',
   'packages/simulator/src/run/run-plan.test.ts',
   'tests/system/upgrade-commands.test.ts',
-  'tests/system/upgrade-messages.test.ts',
   'tests/system/upgrade.test.ts',
   'tests/compatibility/etcdctl.test.ts',
   'tests/system/leases.long.test.ts',

@@ -33,7 +33,7 @@ const systemFiles = [
   'tests/compatibility/*.test.ts',
   'tests/{chaos/chaos,mutations/mutations,soak/soak}.test.ts',
   'packages/simulator/src/{run,scenarios,slips,downtime,faults,cluster,model-checker,write-order}/*.test.ts',
-  'packages/cli/src/command-line/{bin,program,child-command,up/up}.test.ts',
+  'packages/cli/src/{bin,program,child-command,up/up}.test.ts',
   'packages/client/src/lifecycle.test.ts',
   'packages/kv/src/snapshot/snapshot-stream.test.ts',
   'packages/server/src/fronts/memcached/memcached-twin.test.ts',

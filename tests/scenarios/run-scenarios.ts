@@ -39,14 +39,23 @@ export async function runScenarios(selection: Selection, print: Print, signal: A
   };
 
   const rows = [['Scenario', ...selection.modes]];
+  let runs = 0;
   let failures = 0;
   for (const scenario of selection.scenarios) {
     const row = [`${scenario.number} ${scenario.name}`];
-    for (const mode of selection.modes) {
+    const { mode: onlyMode } = scenario;
+    for (const selected of selection.modes) {
+      if (onlyMode !== undefined && onlyMode !== selected && selection.modes.includes(onlyMode)) {
+        row.push('-');
+        continue;
+      }
+      const mode = onlyMode ?? selected;
+      runs += 1;
       const startMs = performance.now();
       const hasPassed = await runScenario(scenario, mode, { environment, signal, print });
       if (!hasPassed) failures += 1;
-      row.push(`${hasPassed ? 'passed' : 'FAILED'} in ${Math.round((performance.now() - startMs) / 1000)} s`);
+      const seconds = Math.round((performance.now() - startMs) / 1000);
+      row.push(`${hasPassed ? 'passed' : 'FAILED'} in ${seconds} s${mode === selected ? '' : ` (${mode})`}`);
     }
     rows.push(row);
   }
@@ -57,7 +66,7 @@ export async function runScenarios(selection: Selection, print: Print, signal: A
         .join('')
         .trimEnd(),
     );
-  print(`\n${selection.scenarios.length * selection.modes.length - failures} passed, ${failures} failed.`);
+  print(`\n${runs - failures} passed, ${failures} failed.`);
   return failures === 0 ? 0 : 1;
 }
 

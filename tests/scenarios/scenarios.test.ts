@@ -31,8 +31,8 @@ test('arguments select scenarios by name or number, and modes', () => {
 
 test('a wrong argument is named', () => {
   assert.throws(
-    () => parseSelection(['10']),
-    /no scenario "10": use a number from 1 to 9, or one of leader,/,
+    () => parseSelection(['12']),
+    /no scenario "12": use a number from 1 to 11, or one of leader,/,
   );
   assert.throws(() => parseSelection(['--replication=fast']), /no mode "fast"/);
   assert.throws(() => parseSelection(['--mode']), /--mode/);

@@ -9,6 +9,8 @@ export type Scenario = {
   readonly number: number;
   readonly name: string;
   readonly title: string;
+  /** The only mode that has this scenario. It runs in this mode, whichever is selected. */
+  readonly mode?: Mode;
   /** The scenario passes if all of these pass. Each runs on a new cluster. */
   readonly tests: readonly ScenarioTest[];
 };
@@ -88,6 +90,27 @@ export const scenarios: readonly Scenario[] = [
       system(
         'membership.long',
         'every member is replaced, one by one, under load: no write is lost, and no request fails',
+      ),
+    ],
+  },
+  {
+    name: 'nilext',
+    title: 'The leader is killed before it has replicated acknowledged writes',
+    mode: 'nilext' as const,
+    tests: [
+      system(
+        'nilext-recovery',
+        'a new leader recovers unreplicated writes from the durability logs, in their order',
+      ),
+    ],
+  },
+  {
+    name: 'slow-disk',
+    title: 'Heartbeats and appends reach a follower whose disk is slow',
+    tests: [
+      system(
+        'slow-follower.long',
+        'a follower with a slow disk keeps the order, acknowledges only what is stored, and starts no election',
       ),
     ],
   },

@@ -8,7 +8,7 @@ export const help = `Usage: npm run scenarios -- [SCENARIO...] [--replication MO
 Runs the classic scenarios of Raft on real processes, and tells what happens. Give the names or
 numbers of some scenarios to run only these.
 
-${scenarios.map(({ number, name, title }) => `  ${number}  ${name.padEnd(16)}${title}`).join('\n')}
+${scenarios.map(({ number, name, title }) => `  ${String(number).padStart(2)}  ${name.padEnd(16)}${title}`).join('\n')}
 
 Options:
   --replication MODE  ${modes.join(', ')} or all (default: ${modes[0]})

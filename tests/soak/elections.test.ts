@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Elections } from './elections.ts';
 
-const at = (ms: number, msg: string, term?: number) => ({ time: new Date(ms).toISOString(), msg, term });
+const at = (ms: number, msg: string, term?: number) => ({ ts: new Date(ms).toISOString(), msg, term });
 const leads = (ms: number, name: string, term: number) => at(ms, `${name} leads in term ${term}`, term);
 
 test('counts each new leader once, as explained by a fault, as an election or as a handover', async () => {

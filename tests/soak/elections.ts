@@ -74,8 +74,8 @@ export class Elections {
   }
 }
 
-function timeOf({ time }: LogLine): number {
-  return new Date(typeof time === 'number' ? time : String(time)).getTime();
+function timeOf({ ts }: LogLine): number {
+  return new Date(typeof ts === 'number' ? ts : String(ts)).getTime();
 }
 
 function isTransfer({ msg }: LogLine): boolean {

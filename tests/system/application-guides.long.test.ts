@@ -44,9 +44,11 @@ test('pagination', async () => {
 
 test('counters, typed values, live values and a moved key', async () => {
   const guide = new Guide('docs/guides/values.md', directory.path, ports);
-  const [counter, typed, live, move] = guide.blocks('seats', 'z.object', 'waitForRevision', 'carts/');
+  const [counter, typed, converted] = guide.blocks('seats', 'wallets/', 'products/');
+  const [live, move] = guide.blocks('waitForRevision', 'carts/');
   assert.equal(await outputOf(guide, counter), 'visit 1\nthere are not enough seats\n');
   assert.equal(await outputOf(guide, typed), "{ owner: 'Ada', balance: 5 }\n");
+  assert.equal(await outputOf(guide, converted), '{ price: 1250 }\n');
   assert.equal(await outputOf(guide, live), 'blue\n');
   assert.match(await outputOf(guide, move), /^seconds left: 3\d{3}\n$/);
   assert.equal(await member.client.get('carts/guest-7'), null);

@@ -41,7 +41,7 @@ describe('quorate backup', () => {
       );
     const first = await restore('a', '--at', to.time);
     const second = await restore('b', ...first.sameMoment.split(' '));
-    assert.deepEqual([first.revision, second.clusterId], [to.revision, first.clusterId]);
+    assert.deepEqual([first.revision, second.clusterId], [to.revision + 1e9, first.clusterId]);
     const snapshotOf = async (name: string) =>
       readFile((await filesOf(join(directory.path, name, 'snapshot')))[0]);
     assert.deepEqual(await snapshotOf('a'), await snapshotOf('b'));

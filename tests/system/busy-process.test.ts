@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { after, before, test } from 'node:test';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { operation } from '@quorate/client';
-import { sendQueue } from '@quorate/grpc/internal/send-queue';
+import { sendQueue } from '@quorate/grpc/send-queue';
 import fc from 'fast-check';
 import { TestCluster } from './harness/test-cluster.ts';
 

@@ -1,7 +1,7 @@
 /** A cluster loses its leaders and then all of its disks, and comes back from its continuous backup. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { rm, writeFile } from 'node:fs/promises';
+import { rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,6 +12,7 @@ import { quorate } from './harness/command.ts';
 import { eventually } from './harness/eventually.ts';
 import { freePortRange } from './harness/free-ports.ts';
 import { Guide } from './harness/guide.ts';
+import { backedUp as hasRevision } from './harness/small-backup.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 import { requestTimeoutMs, TestCluster } from './harness/test-cluster.ts';
 
@@ -79,7 +80,15 @@ async function restore({ url, flags }: Target, members: number, ...moment: strin
   const initialCluster = cluster.members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
   for (const { name, plan } of cluster.members) {
     const own = [`--name=${name}`, `--data-dir=${plan.dataDirectory}`, `--initial-cluster=${initialCluster}`];
-    const { code, stderr } = await quorate(['backup', 'restore', url, ...flags, ...moment, ...own]);
+    const { code, stderr } = await quorate([
+      'backup',
+      'restore',
+      url,
+      '--bump-revision=0',
+      ...flags,
+      ...moment,
+      ...own,
+    ]);
     assert.equal(code, 0, stderr);
   }
   for (const member of cluster.members) member.start();
@@ -197,9 +206,7 @@ test('the guide works, with "quorate up" for its member', async () => {
   ].map((block) => block.replaceAll('file:///mnt', pathToFileURL(directory.path).href));
   const [makeKey = '', serve = ''] = begin.split('\n');
   await guide.succeeds(makeKey);
-  await using cluster = guide.start(
-    serve.replace('serve', `up --members 1 --base-port ${base}`).replace(' --wait-for-backup', ''),
-  );
+  await using cluster = guide.start(serve.replace('serve', `up --members 1 --base-port ${base}`));
   await cluster.prints(/Ready: /);
   const endpoint = `127.0.0.1:${base}`;
   await using client = new QuorateClient({ endpoints: endpoint, timeoutMs: requestTimeoutMs });
@@ -214,4 +221,33 @@ test('the guide works, with "quorate up" for its member', async () => {
   assert.match(await guide.succeeds(check), /REVISIONS[^]*: ok\n/);
   assert.match((await guide.run(goBack)).stderr, /10m ago|before|oldest/);
   assert.match(await guide.succeeds(goBack.replace('10m ago', moment)), /^restored 1 key /);
+});
+
+test('"quorate up" says why it waits, and refuses a cluster that it has created anew without the backup', async () => {
+  await using directory = await TemporaryDirectory.create();
+  const [base, bucket] = [await freePortRange(6), join(directory.path, 'bucket')];
+  const guide = new Guide('docs/operating/backup.md', directory.path);
+  guide.useEndpoint(`127.0.0.1:${base}`);
+  const up = `quorate up --base-port ${base} --data-dir cluster`;
+  const withBackup = `${up} --backup-url ${pathToFileURL(bucket).href}`;
+  {
+    // A link to itself fails every search.
+    await symlink(bucket, bucket);
+    await using lost = guide.start(withBackup);
+    await lost.prints(/waits: must see whether .* --start-empty/);
+    await rm(bucket);
+    await lost.prints(/Ready: /);
+    await guide.succeeds('quorate put color blue');
+    await hasRevision(pathToFileURL(bucket).href, 2);
+  }
+  await rm(join(directory.path, 'cluster'), { recursive: true });
+  {
+    await using recreated = guide.start(up);
+    await recreated.prints(/Ready: /);
+    await guide.succeeds('quorate put color red');
+  }
+  assert.match((await guide.run(withBackup)).stderr, /was created without .*backup-url.* --start-empty/);
+  await using kept = guide.start(`${withBackup} --start-empty`);
+  await kept.prints(/Ready: /);
+  assert.match(await guide.succeeds('quorate get color'), /red/);
 });

@@ -3,7 +3,7 @@ import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { createSecretFile } from '@quorate/certificates/internal';
+import { createSecretFile } from '@quorate/certificates/secret';
 import { type EmbeddedMember, openMember } from 'quorate';
 import { eventually } from './harness/eventually.ts';
 import { freePorts } from './harness/free-ports.ts';

@@ -11,7 +11,7 @@ const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 const guides = globSync(
   [
     'README.md',
-    'docs/{getting-started,guides,operating,reference,internals,archive}/*.md',
+    'docs/{getting-started,guides,operating,reference,internals}/*.md',
     '{packages,deploy}/*/README.md',
     'examples/README.md',
   ],

@@ -30,6 +30,7 @@ const [gitCommand, pnpmSettings] = new Guide('docs/getting-started/install.md').
   'git+file',
   'allowBuilds',
 );
+const { lmdb } = rootManifest.devDependencies;
 let file: string;
 let gitUrl: string;
 let packed: InstalledPackage;
@@ -44,7 +45,7 @@ Object.assign(process.env, {
 before(async () => {
   file = await packPackage(directory.path);
   gitUrl = `git+${pathToFileURL(await cloneOfCheckout()).href}`;
-  packed = await installInto(at('packed'), ['--omit=optional', file]);
+  packed = await installInto(at('packed'), [file]);
 });
 after(() => directory[Symbol.asyncDispose]());
 
@@ -130,14 +131,7 @@ test('npm install -g and npx give the command', async () => {
   const options = { directory: directory.path };
   await succeed('npm', ['install', '-g', `--prefix=${at('global')}`, '--prefer-offline', file], options);
   assert.match((await succeed(at('global/bin/quorate'), ['--version'], options)).stdout, /^\d+\.\d+\.\d+\n$/);
-  const npx = [
-    '--yes',
-    `--cache=${at('npx')}`,
-    '--omit=optional',
-    `--package=${file}`,
-    'quorate',
-    '--version',
-  ];
+  const npx = ['--yes', `--cache=${at('npx')}`, `--package=${file}`, 'quorate', '--version'];
   assert.match((await succeed('npx', npx, options)).stdout, /^\d+\.\d+\.\d+\n$/);
 
   // No project has the package here, so a hint to run `npx quorate` would fetch an unrelated one.
@@ -199,13 +193,24 @@ for (const engine of ['sqlite', 'segments', 'lmdb', 'memory']) {
 }
 `;
 
+test('pnpm installs the package without any setting', async () => {
+  const installed = await installAsWritten('pnpm@12.26.0', `pnpm add '${file}'`, {
+    'pnpm-workspace.yaml': `storeDir: ${at('pnpm-store')}\nupdateNotifier: false\n`,
+  });
+  assert.equal(await steps.runExample(installed, 'node26'), 'hello\n');
+});
+
 test('pnpm installs the package and a working lmdb with the settings of the page', async () => {
   const page = await readFile(join(root, 'docs/getting-started/install.md'), 'utf8');
   const [add = ''] = /pnpm add [^`]+/.exec(page) ?? [];
-  const { project } = await installAsWritten('pnpm@12.26.0', `cp '${file}' .\n${add}`, {
-    'pnpm-workspace.yaml': `${pnpmSettings}storeDir: ${at('pnpm-store')}\nupdateNotifier: false\n`,
-    'program.mjs': enginesProgram,
-  });
+  const { project } = await installAsWritten(
+    'pnpm@12.26.0',
+    `cp '${file}' .\n${add}\npnpm add lmdb@${lmdb}`,
+    {
+      'pnpm-workspace.yaml': `${pnpmSettings}storeDir: ${at('pnpm-store')}\nupdateNotifier: false\n`,
+      'program.mjs': enginesProgram,
+    },
+  );
   const { stdout } = await succeed(process.execPath, ['program.mjs'], { directory: project });
   assert.equal(stdout, 'sqlite\nsegments\nlmdb\nmemory\n');
 });
@@ -215,7 +220,7 @@ test("the library and the command work under Yarn 4's Plug'n'Play, where threads
   const project = at('with yarn 4');
   await mkdir(project);
   const files = {
-    'package.json': JSON.stringify({ private: true, dependencies: { quorate: `file:${file}` } }),
+    'package.json': JSON.stringify({ private: true, dependencies: { quorate: `file:${file}`, lmdb } }),
     'yarn.lock': '',
     'program.mjs': enginesProgram,
     'preload.mjs': "process.getBuiltinModule('node:fs').appendFileSync('preloads', 'ran\\n');",
@@ -244,7 +249,7 @@ test("the library and the command work under Yarn 4's Plug'n'Play, where threads
 });
 
 test('a member whose package is removed still has its metrics, and says why it has no console', async () => {
-  const { project, command } = await installInto(at('removed'), ['--omit=optional', file]);
+  const { project, command } = await installInto(at('removed'), [file]);
   const port = await freePortRange(2);
   await using up = new UpProcess(join(project, 'one'), port, 1, [process.execPath, command]);
   await up.says(/Ready: /);
@@ -434,7 +439,7 @@ test('a package with a scoped name works under the alias quorate, with a thread 
 
 for (const format of ['esm', 'cjs']) {
   test(`a program that esbuild has bundled as ${format} runs without node_modules`, async () => {
-    const { project } = await installInto(at(`esbuild-${format}`), [file, 'esbuild@0.28.2']);
+    const { project } = await installInto(at(`esbuild-${format}`), [file, `lmdb@${lmdb}`, 'esbuild@0.28.2']);
     const bundle = async (stem: string, program: string): Promise<string> => {
       await writeFile(join(project, 'program.mjs'), program);
       const outfile = `${stem}.${format === 'esm' ? 'mjs' : 'cjs'}`;

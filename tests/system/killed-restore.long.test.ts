@@ -3,7 +3,7 @@ import { mkdir, mkdtempDisposable, readdir, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { createSecretFile } from '@quorate/certificates/internal';
+import { createSecretFile } from '@quorate/certificates/secret';
 import { openMember, restoreMember } from 'quorate';
 import { freePorts } from './harness/free-ports.ts';
 

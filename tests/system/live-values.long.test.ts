@@ -24,7 +24,7 @@ for (const bumpRevision of [0, 1_000]) {
     assert.equal((await embedded)[0], '2', 'the loop ends with its member');
 
     const dataDir = join(directory.path, 'second');
-    await restoreMember({ dataDir }, { file, ...(bumpRevision > 0 && { bumpRevision }) });
+    await restoreMember({ dataDir }, { file, bumpRevision });
     await using second = await openMember({ dataDir, listenClientUrls });
     // This uses the revision of the lost write again.
     await second.client.put('n/a', '3', { timeoutMs: 60_000 });

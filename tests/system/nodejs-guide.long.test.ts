@@ -295,7 +295,7 @@ test('the members of a StatefulSet talk by TLS', async (context) => {
     addresses.map(async (address, ordinal) => {
       const code = onLoopback(open)
         .replace(':2379', ':0')
-        .replace('0.0.0.0:2380', address)
+        .replace('[::]:2380', address)
         .replace('/data', `data/${ordinal}`);
       return run(code.replaceAll('/certs/', 'certs/'), { process: { env: { NAME: `web-${ordinal}` } } });
     }),

@@ -1,7 +1,7 @@
 /** Installs the packed package `quorate` as its users do, outside of the checkout. */
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
-import { readdir, readFile, stat, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { succeed } from './harness/command.ts';
@@ -74,4 +74,38 @@ test('its types need no package but those of Node.js', async () => {
   const project = join(packed.project, 'tsconfig.json');
   await writeFile(project, JSON.stringify({ compilerOptions, files: ['imports.mts'] }));
   await succeed(join(root, 'node_modules/.bin/tsc'), ['-p', project]);
+});
+
+test('without lmdb, or with an old one, its engine says what to install and leaves the directory alone', async () => {
+  await using temporary = await TemporaryDirectory.create();
+  const project = temporary.path;
+  await cp(join(packed.project, 'node_modules/quorate'), join(project, 'node_modules/quorate'), {
+    recursive: true,
+  });
+  await mkdir(join(project, 'stored/state'), { recursive: true });
+  await writeFile(join(project, 'stored/state/data.mdb'), '');
+  const program = `import { openMember } from 'quorate';
+    for (const options of [{ dataDir: 'new', engine: 'lmdb' }, { dataDir: 'stored', engine: 'segments' }])
+      for (const shared of [false, true])
+        await openMember({ ...options, shared }).catch(({ code, message }) => console.log(code, message));`;
+  await writeFile(join(project, 'program.mjs'), program);
+  const assertRefused = async (reason: RegExp): Promise<void> => {
+    const before = await readdir(project, { recursive: true });
+    const { stdout } = await succeed(process.execPath, ['program.mjs'], { directory: project });
+    assert.equal(stdout.match(/^engine-unavailable .*"npm install lmdb@latest"/gm)?.length, 4, stdout);
+    assert.match(stdout, reason);
+    assert.deepEqual(await readdir(project, { recursive: true }), before);
+  };
+  await assertRefused(/Cannot find module 'lmdb'/);
+  const lmdb = join(project, 'node_modules/lmdb');
+  await mkdir(join(lmdb, 'dist'), { recursive: true });
+  await writeFile(join(lmdb, 'dist/index.cjs'), "throw new Error('it was loaded');");
+  for (const [version, reason] of [
+    ['2.8.5', /lmdb 2\.8\.5 is installed, but 3\.5\.9 or newer is needed/],
+    ['3.5.6', /lmdb 3\.5\.6 is installed/],
+    ['3.5.10', /it was loaded/],
+  ] as const) {
+    await writeFile(join(lmdb, 'package.json'), JSON.stringify({ version, exports: './dist/index.cjs' }));
+    await assertRefused(reason);
+  }
 });

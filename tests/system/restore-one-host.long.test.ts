@@ -42,7 +42,7 @@ test('the empty members wait for the one that is restored, and the backup goes o
   const refused = all.map(serve);
   await refused[0].prints(/--start-empty/);
   for (const member of refused) await member[Symbol.asyncDispose]();
-  const [command] = /quorate backup restore .*? --bump-revision \d+/.exec(refused[0].output) ?? assert.fail();
+  const [command] = /quorate backup restore .*?(?=\\?")/.exec(refused[0].output) ?? assert.fail();
   await guide.succeeds(command);
   for (const member of [serve(1), serve(2)]) await member.prints(/waiting/);
   serve(0);

@@ -101,6 +101,7 @@ for (const isSecure of [false, true]) {
         test(`${title} is restored by the ${entrance}`, async () => {
           const options = optionsOf(at(`${title} ${entrance}`));
           const expected = color === 'red' ? 2 : 3;
+          const bumpRevision = file?.startsWith('etcd') ? 0 : undefined;
           if (entrance === 'command') {
             const source = [file ?? url, ...(revision === undefined ? [] : [`--revision=${revision}`])];
             assert.equal(
@@ -108,18 +109,20 @@ for (const isSecure of [false, true]) {
               expected,
             );
             const command = [file === undefined ? 'backup' : 'snapshot', 'restore', ...source];
+            if (bumpRevision !== undefined) command.push(`--bump-revision=${bumpRevision}`);
             await quorate([...command, '--listen-client-urls', endpoint], {
               QUORATE_DATA_DIR: options.dataDir,
             });
           } else if (file === undefined) {
             await restoreMemberAt(options, { url, revision });
           } else {
-            await restoreMember(options, { file: at(file) });
+            await restoreMember(options, { file: at(file), bumpRevision });
           }
           await using _member = await openMember(options);
           await using client = connect();
           const found = await client.get('color');
           assert.deepEqual([found?.text(), found?.modRevision], [color, expected]);
+          assert.equal((await client.put('next', '')).revision, expected + (bumpRevision ?? 1e9) + 1);
           await using outsider = connect(false);
           if (isSecure) await assert.rejects(outsider.get('color'), { code: 'unauthenticated' });
         });

@@ -4,7 +4,7 @@ import { cp, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { clusterVersionMax } from '@quorate/kv/internal';
+import { clusterVersionMax } from '@quorate/kv';
 import { quorate, quorateArguments } from './harness/command.ts';
 import { eventually, rejectsWithCode } from './harness/eventually.ts';
 import { freePorts } from './harness/free-ports.ts';
@@ -12,7 +12,7 @@ import type { MemberProcess } from './harness/member-process.ts';
 import { addMember } from './harness/new-member.ts';
 import { rawGrpcCall } from './harness/raw-grpc.ts';
 import { UpgradeLoad } from './harness/release-load.ts';
-import { earlierReleases, missingRelease, Release } from './harness/releases.ts';
+import { missingRelease, Release, rollingReleases } from './harness/releases.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 import { TestCluster } from './harness/test-cluster.ts';
 
@@ -28,17 +28,15 @@ const isShort = process.env['QUORATE_TEST_SHORT'] !== undefined;
 const engines = ['lmdb', 'sqlite', 'memory'];
 const root = { name: 'root', password: 'secret' };
 
-for (const { commit, version } of earlierReleases) {
+for (const { commit, version } of rollingReleases) {
   test(`a cluster of ${commit} is upgraded under load`, { skip: missingRelease(commit) }, async (context) => {
     const old = await Release.of(commit);
-    // The cluster uses all that its release has: from version 2 on TLS, users, sessions and nilext writes.
+    // The cluster uses TLS, users, sessions and nilext writes.
     await using cluster = await TestCluster.prepare({
-      secure: version >= 2,
+      secure: true,
       flags: [
-        `--replication=${version >= 2 ? 'nilext' : 'pipelined'}`,
+        '--replication=nilext',
         '--snapshot-count=50',
-        // Without sessions, a member that installs a snapshot cannot tell the outcome of the writes that it has forwarded.
-        // So a member that merely lags must not need one.
         '--snapshot-catchup-entries=100',
         '--corruption-check-interval=200',
       ],
@@ -60,15 +58,82 @@ for (const { commit, version } of earlierReleases) {
     await replace(cluster, cluster.member(0), serving);
     await useSessionsAndUsers(cluster);
     if (learner === null) return;
-    // The releases of versions 1 and 2 are refused in the same way.
-    if (isShort && version === 2) return;
     await refuseMembers(cluster, learner, old, version);
     await refuseData(cluster, old, version);
   });
 }
 
+// With the hold, a new cluster of 1.x stays at version 1.
+for (const { commit } of rollingReleases.slice(-1)) {
+  const skip = missingRelease(commit);
+  const startHeld = async (cluster: TestCluster): Promise<Release> => {
+    const old = await Release.of(commit);
+    for (const member of cluster.members) member.command = old.command;
+    await cluster.startAll();
+    await cluster.catchUp();
+    assert.equal((await cluster.client.clusterVersion()).version, 1);
+    return old;
+  };
+  const held = { secure: false, flags: ['--hold-cluster-version'] };
+
+  test(`the first upgraded member raises a held cluster of ${commit} to version 6, under load`, {
+    skip,
+  }, async () => {
+    await using cluster = await TestCluster.prepare(held);
+    const old = await startHeld(cluster);
+    await lead(cluster, cluster.member(2));
+    await using load = new UpgradeLoad(cluster);
+    for (const command of [serving, old.command]) {
+      for (const member of cluster.members) {
+        await load.progress();
+        await replace(cluster, member, command);
+        assert.equal((await cluster.client.clusterVersion()).version, 6);
+      }
+    }
+    await load.progress();
+    await load.finish();
+  });
+
+  test(`a member that joins a held cluster of ${commit} raises it to version 6`, { skip }, async () => {
+    await using cluster = await TestCluster.prepare(held);
+    await startHeld(cluster);
+    await cluster.client.put('before', 'value');
+    const learner = await newLearner(cluster, 'learner', serving);
+    learner.start();
+    await eventually('the learner serves', async () => {
+      assert.equal(await cluster.readLocally(learner, 'before'), 'value');
+    });
+    assert.equal((await cluster.client.clusterVersion()).version, 6);
+  });
+
+  test(`a held cluster of ${commit} serves on while its upgraded member waits for a missing one`, {
+    skip,
+  }, async () => {
+    await using cluster = await TestCluster.prepare(held);
+    await startHeld(cluster);
+    const [upgraded, kept, missing] = cluster.members;
+    await missing.stop();
+    await upgraded.stop();
+    upgraded.command = serving;
+    upgraded.start();
+    await lead(cluster, upgraded);
+    await cluster.onlyThrough(kept, async (client) =>
+      client.put(upgraded.name, 'leads', { ttlSeconds: 3_600 }),
+    );
+    await eventually('the upgraded member names the missing one', async () => {
+      assert.match(
+        (await cluster.status(upgraded)).errors.join(),
+        /m3 does not answer, so start or remove it/,
+      );
+    });
+    missing.start();
+    assert.equal(await cluster.readLocally(upgraded, upgraded.name), 'leads');
+    assert.equal((await cluster.client.clusterVersion()).version, 6);
+  });
+}
+
 // Members keep their log for the backup, so these clusters do not need the snapshots that those above exchange.
-for (const { commit } of earlierReleases.filter(({ version }) => version >= 3)) {
+for (const { commit } of rollingReleases) {
   test(`the continuous backup of ${commit} goes on through an upgrade`, {
     skip: missingRelease(commit),
   }, async () => {
@@ -265,10 +330,7 @@ async function refuseMembers(
   old: Release,
   version: number,
 ): Promise<void> {
-  const reason =
-    version < 3
-      ? `it speaks version ${clusterVersionMax} of the peer protocol.*run the same release`
-      : `its cluster has version ${clusterVersionMax}, and this release understands up to ${version}; upgrade this member`;
+  const reason = `its cluster has version ${clusterVersionMax}, and this release understands up to ${version}; upgrade this member`;
   const refuse = async (member: MemberProcess): Promise<void> => {
     const before = member.output().length;
     member.command = old.command;
@@ -300,10 +362,7 @@ async function refuseData(cluster: TestCluster, old: Release, version: number): 
   ]) {
     const { code, stderr } = await old.quorate(['snapshot', ...args]);
     assert.equal(code, 1);
-    assert.match(
-      stderr,
-      new RegExp(`has format ${clusterVersionMax}, this release knows (1|up to ${version})`),
-    );
+    assert.match(stderr, new RegExp(`has format ${clusterVersionMax}, this release knows up to ${version}`));
   }
   assert(!existsSync(join(`${file}.restored`, 'identity.json')));
   for (const member of cluster.members) {

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import { createSecretFile } from '@quorate/certificates/internal';
+import { createSecretFile } from '@quorate/certificates/secret';
 import { type RandomStream, seededRandom } from '@quorate/raft/testing';
 import { type OpenMemberOptions, restoreMemberAt } from 'quorate';
 import { eventually } from './harness/eventually.ts';

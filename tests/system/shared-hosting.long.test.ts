@@ -16,7 +16,8 @@ import {
   SharingProcesses,
 } from './harness/sharing-process.ts';
 
-const previous = '919551ce';
+const releases = { '1.0.0': 'c562569a', '1.1.0': 'e526807e' };
+const outdated = '919551ce';
 const backupOf = ({ directory }: SharingProcesses) => ({
   backupUrl: pathToFileURL(join(directory, 'backup')).href,
 });
@@ -152,32 +153,68 @@ describe('the host of a shared directory', {
     }
   });
 
-  test('shares the directory with release 0.7.0, in both roles', {
-    skip: missingRelease(previous),
+  for (const [name, commit] of Object.entries(releases))
+    test(`shares the directory with release ${name}, in both roles`, {
+      skip: missingRelease(commit),
+    }, async () => {
+      await using processes = await SharingProcesses.create();
+      await Release.of(commit);
+      const openOld = async (options = {}): Promise<SharingProcess> => {
+        const old = processes.start();
+        await old.call('open', { dataDir: processes.dataDir, ...options }, commit);
+        return old;
+      };
+      const old = await openOld();
+      const plain = await processes.open();
+      assert.deepEqual([await plain.call('increment', 'n'), await hostOf([old, plain])], [1, old]);
+      await old.call('hold', 'old');
+      // Each release hands the member over to a process of the other that has a backup.
+      const service = await processes.open(backupOf(processes));
+      await eventually('the service hosts', async () =>
+        assert.equal(await hostOf([old, plain, service]), service),
+      );
+      assert.equal((await old.call('useHoldings')).terms, 1);
+      await old.end('close');
+      await service.kill();
+      assert.equal(await plain.call('increment', 'n'), 2);
+      const oldService = await openOld(backupOf(processes));
+      await eventually('the old service hosts', async () =>
+        assert.equal(await hostOf([plain, oldService]), oldService),
+      );
+      await oldService.kill();
+      assert.equal(await plain.call('increment', 'n'), 3);
+    });
+
+  test('raises the cluster version only when no process of 1.1.0 can take over', {
+    skip: missingRelease(releases['1.1.0']),
   }, async () => {
     await using processes = await SharingProcesses.create();
-    await Release.of(previous);
-    const openOld = async (): Promise<SharingProcess> => {
-      const old = processes.start();
-      await old.call('open', { dataDir: processes.dataDir }, previous);
-      return old;
-    };
-    const old = await openOld();
-    // An old host tells nothing, so it causes neither a handover nor a warning.
-    const service = await processes.open(backupOf(processes));
-    assert.deepEqual([await service.call('increment', 'n'), await hostOf([old, service])], [1, old]);
-    await service.end('close');
-    const plain = await processes.open();
+    await Release.of(releases['1.1.0']);
+    const host = await processes.open({ settings: { 'hold-cluster-version': true } });
+    await processes.open();
+    const [old, script] = [processes.start(), processes.start()];
+    await old.call('open', { dataDir: processes.dataDir }, releases['1.1.0']);
+    await script.call('open', { dataDir: processes.dataDir, mayHost: false }, releases['1.1.0']);
+    assert.equal(await old.call('increment', 'n'), 1);
+    await assert.rejects(
+      host.call('raiseVersion'),
+      new RegExp(`release 1\\.x in process ${old.pid}, so upgrade`),
+    );
+    assert.match(
+      JSON.stringify(await host.call('concerns')),
+      new RegExp(`process ${old.pid} shares the directory`),
+    );
     await old.end('close');
-    const follower = await openOld();
-    await follower.call('hold', 'old');
-    assert.equal(await hostOf([plain, follower]), plain);
-    // An old process tries the lock as soon as its connection ends, and must not win a handover.
-    const next = await processes.open(backupOf(processes));
-    assert.equal((await follower.call('useHoldings')).terms, 1);
-    assert.notEqual(await hostOf([plain, follower, next]), follower);
-    await plain.kill();
-    await next.kill();
-    assert.equal(await follower.call('increment', 'n'), 2);
+    await eventually('the version rises', async () => assert.equal(await host.call('raiseVersion'), 7));
+    assert.equal(await script.call('increment', 'n'), 2);
+  });
+
+  test('refuses a host of a release before 1.0.0', { skip: missingRelease(outdated) }, async () => {
+    await using processes = await SharingProcesses.create();
+    await Release.of(outdated);
+    const old = processes.start();
+    await old.call('open', { dataDir: processes.dataDir }, outdated);
+    await assert.rejects(processes.open(), /runs a release before 1\.0\.0: stop or upgrade/);
+    assert.equal(await old.call('increment', 'n'), 1);
   });
 });

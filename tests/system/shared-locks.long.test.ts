@@ -8,14 +8,14 @@ import { SharingProcess } from './harness/sharing-process.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 
 const program = join(import.meta.dirname, 'harness/locking-program.ts');
-const commits = { '0.7.0': '919551ce', 'this release': null } as const;
+const commits = { '0.7.0': '919551ce', '1.1.0': 'e526807e', 'this release': null } as const;
 type ReleaseName = keyof typeof commits;
-const releases = Object.keys(commits) as readonly ReleaseName[];
-const skip = missingRelease(commits['0.7.0']);
+const releases = ['1.1.0', 'this release'] as const;
+const skip = missingRelease(commits['1.1.0']);
 const twoHoursMs = 2 * 3_600_000;
 
 async function setUp(context: TestContext) {
-  await Release.of(commits['0.7.0']);
+  await Release.of(commits['1.1.0']);
   const directory = await TemporaryDirectory.create();
   const dataDir = join(directory.path, 'data');
   const started: SharingProcess<Commands>[] = [];
@@ -42,8 +42,8 @@ for (const first of releases) {
       let host = await open(first);
       const owner = await open(client);
       await owner.call('lock');
-      assert.equal(await owner.call('renew'), first === '0.7.0' ? 1 : 0);
-      for (const next of ['this release', '0.7.0', 'this release'] as const) {
+      assert.equal(await owner.call('renew'), 0);
+      for (const next of ['this release', '1.1.0', 'this release'] as const) {
         // A stopped owner does not become the host.
         owner.signal('SIGSTOP');
         await host.kill();
@@ -85,7 +85,10 @@ test('a process that starts after a step of the wall clock ends no lock, whateve
   await owner.call('useLock');
 });
 
-test('a lock that a host of 0.7.0 has granted ends during a downtime', { skip }, async (context) => {
+test('a lock whose end 0.7.0 has stored in the log ends during a downtime', {
+  skip: missingRelease(commits['0.7.0']),
+}, async (context) => {
+  await Release.of(commits['0.7.0']);
   const { open } = await setUp(context);
   const script = await open('0.7.0');
   await script.call('lock');

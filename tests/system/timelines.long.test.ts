@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { cp, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { createSecretFile, secretClientTls } from '@quorate/certificates/internal';
+import { createSecretFile, secretClientTls } from '@quorate/certificates/secret';
 import { quorate } from './harness/command.ts';
 import { eventually } from './harness/eventually.ts';
 import { freePorts } from './harness/free-ports.ts';
@@ -144,12 +144,21 @@ for (const role of ['follower', 'leader']) {
     const [member] = role === 'leader' ? [await cluster.leader()] : await cluster.followers();
     assert(member !== undefined);
     await cluster.catchUp();
+    // A copy from before the member's publication would count as a new directory, which is refused in other words.
+    await eventually('the identity is complete', async () => {
+      const { unpublished, history } = await identityOf(member);
+      assert(unpublished === undefined && history !== undefined);
+    });
     member.pause();
     await cp(dataOf(member), `${dataOf(member)}.volume`, { recursive: true });
     member.resume();
+    // Without one follower, each write needs this member's disk. So a peer learns that the member has had the entries.
+    const spare = (await cluster.followers()).find((each) => each !== member);
+    spare?.pause();
     await cluster.onlyThrough(member, async (client) => {
       for (const key of ['1', '2', '3']) await client.put(key, 'x');
     });
+    spare?.resume();
     await mount(member);
     member.start();
     assert.notEqual(await member.ended(), 0);

@@ -13,14 +13,8 @@ import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-ho
 import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace';
 import { FakeCluster } from '@quorate/client/testing';
 import { OperationMethod } from '@quorate/protocol';
-import {
-  networkConnector,
-  openMember,
-  operation,
-  parseEndpoint,
-  QuorateClient,
-  type UnaryResult,
-} from 'quorate';
+import { networkConnector, parseEndpoint, type UnaryResult } from '@quorate/client';
+import { openMember, operation, QuorateClient } from 'quorate';
 import { traceQuorate } from 'quorate/opentelemetry';
 import { withTestCluster } from 'quorate/testing';
 import { z } from 'zod';

@@ -74,7 +74,7 @@ for (const hasMoved of [false, true]) {
     const { open, endpoints, guide } = await setUp(context);
     const member = await open('data');
     await guide.succeeds(`quorate snapshot save backup --endpoints ${endpoints}`);
-    await guide.succeeds('quorate snapshot restore backup --data-dir restored');
+    await guide.succeeds('quorate snapshot restore backup --data-dir restored --bump-revision 0');
     await using client = new QuorateClient({ endpoints, timeoutMs });
     const { revision } = await client.put('k', 'lost');
     let runs = 0;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as current from '@quorate/kv';
-import { firstRaisedVersion, versionOfCommand } from '@quorate/kv/internal';
+import { firstRaisedVersion, versionOfCommand } from '@quorate/kv';
 import { commandBody, type HistoryCommand, sessionCommand } from '@quorate/kv/testing/arbitraries';
 import fc from 'fast-check';
 import { earlierReleases, missingRelease, Release } from './harness/releases.ts';

@@ -4,9 +4,9 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { parseObjectName } from '@quorate/backup/internal';
+import { parseObjectName } from '@quorate/backup';
 import { QuorateClient } from '@quorate/client';
-import { formatVersionMax } from '@quorate/storage/internal';
+import { formatVersionMax } from '@quorate/storage';
 import {
   type EmbeddedMember,
   openMember,
@@ -16,6 +16,7 @@ import {
 } from 'quorate';
 import {
   alice,
+  closedPrefix,
   describeEntry,
   engines,
   enginesSinceFormat6,
@@ -24,11 +25,12 @@ import {
   post,
   putInSession,
   readContent,
+  readQuotas,
   root,
   unorderedKey,
   unpack,
 } from '../fixtures/fixture.ts';
-import { rejectsWithCode } from './harness/eventually.ts';
+import { eventually, rejectsWithCode } from './harness/eventually.ts';
 import { earlierReleases } from './harness/releases.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 import { requestTimeoutMs } from './harness/test-cluster.ts';
@@ -56,7 +58,7 @@ test('each format version has a fixture', () => {
   for (let format = 1; format <= formatVersionMax; format += 1) {
     assert(
       names.map(formatOf).includes(format),
-      `format ${format} has none: run "npm run fixtures -- COMMIT"`,
+      `format ${format} has none: run "npm run fixtures -- data COMMIT"`,
     );
   }
 });
@@ -101,7 +103,7 @@ describe('data-directory-1', () => {
       const after = ['after', 'the upgrade', expected.revision + 1, expected.revision + 1, 1];
       assert.deepEqual(await keysOf(client), [after, ...expected.keys]);
       const identity = await readJson(join(directory.path, 'identity.json'));
-      assert.partialDeepStrictEqual(identity, { formatVersion: 2, name: 'alpha' });
+      assert.partialDeepStrictEqual(identity, { formatVersion: 6, name: 'alpha' });
     });
   }
 });
@@ -120,9 +122,10 @@ for (const name of names.filter((each) => formatOf(each) > 1)) {
         await checkRaised(options, expected, formatOf(name));
 
         const restored = { ...options, dataDir: join(directory.path, 'restored') };
-        await restoreMember(restored, { file: join(directory.path, 'backup') });
+        await restoreMember(restored, { file: join(directory.path, 'backup'), bumpRevision: 0 });
         await using member = await open(restored);
         await using client = await checkContent(member, expected);
+        assert.equal((await client.clusterVersion()).version, Math.max(formatOf(name), 6));
         assert.equal((await client.put('after', 'the restore')).revision, expected.content.revision + 1);
       });
     }
@@ -138,7 +141,7 @@ for (const name of (await readdir(fixtures)).filter((each) => each.startsWith('c
       const options = { name: 'm1', dataDir: join(directory.path, 'restored'), engine: 'memory' } as const;
       const settings = kind === 'plain' ? {} : { 'backup-key-file': join(directory.path, 'key') };
       const url = pathToFileURL(join(directory.path, 'bucket'));
-      const { revision } = await restoreMemberAt({ ...options, settings }, { url });
+      const { revision } = await restoreMemberAt({ ...options, settings }, { url, bumpRevision: 0 });
       assert.equal(revision, expected.content.revision);
       await using member = await open(options);
       await using _client = await checkContent(member, expected);
@@ -160,18 +163,18 @@ for (const name of (await readdir(fixtures)).filter((each) => each.startsWith('c
     for (const { index, revision, wallMs } of segments) {
       const options = { name: 'm1', dataDir: join(directory.path, `${index}`), engine: 'memory' } as const;
       const restored = await restoreMemberAt(options, { url: pathToFileURL(bucket), at: new Date(wallMs) });
-      assert.equal(restored.revision, revision);
+      assert.equal(restored.revision, revision + 1e9);
     }
   });
 }
 
-/** Ends with the raise of the cluster version. */
+/** Ends with a raise to the highest cluster version. */
 async function checkDirectory(options: OpenMemberOptions, expected: Expected, format: number): Promise<void> {
   const hasUsers = expected.content.users !== null;
   await using member = await open(options);
   await using client = await checkContent(member, expected, format >= 4);
-  // A higher version would let commands into the log at which the other members of that release stop.
-  assert.equal((await client.clusterVersion()).version, hasUsers ? format : 1);
+  // A version above 6 would let commands into the log at which members of 1.x stop.
+  assert.equal((await client.clusterVersion()).version, Math.max(format, 6));
   if (hasUsers) {
     assert.equal((await client.get(unorderedKey))?.text(), unorderedKey);
     const [url = ''] = member.clientUrls;
@@ -186,7 +189,9 @@ async function checkDirectory(options: OpenMemberOptions, expected: Expected, fo
   }
   const { revision } = await client.put('after', 'the upgrade');
   assert.equal(revision, expected.content.revision + (hasUsers ? 2 : 1));
-  assert.equal((await readJson(join(options.dataDir, 'identity.json'))).formatVersion, format);
+  await eventually('the directory has the format of its version', async () => {
+    assert.equal((await readJson(join(options.dataDir, 'identity.json'))).formatVersion, Math.max(format, 6));
+  });
   await client.raiseClusterVersion();
 }
 
@@ -197,10 +202,10 @@ async function checkRaised(options: OpenMemberOptions, expected: Expected, forma
   assert.equal((await client.clusterVersion()).version, formatVersionMax);
 }
 
-/** Compares history, leases and users with what the release had. Returns a client that may do everything. */
+/** Compares history, leases, users and quotas with what the release had. Returns a client that may do everything. */
 async function checkContent(
   member: EmbeddedMember,
-  { compactedRevision, content }: Expected,
+  { compactedRevision, content, quotas, refusedStamps = [] }: Expected,
   hasDefaultRetention = false,
 ): Promise<QuorateClient> {
   const hasUsers = content.users !== null;
@@ -212,7 +217,13 @@ async function checkContent(
   const { revision } = content;
   assert.deepEqual(await readContent(client, { compactedRevision, revision }, hasUsers), content);
   await rejectsWithCode(client.get('bytes', { revision: compactedRevision - 1 }), 'compacted');
-  const { history } = await client.diagnose(member.clientUrls[0]);
+  const [url] = member.clientUrls;
+  if (quotas !== undefined) assert.deepEqual(await readQuotas(url), quotas);
+  for (const stamp of refusedStamps) {
+    const { token } = await post(`${url}/v3/auth/authenticate`, root);
+    await assert.rejects(putInSession(url, token, stamp, closedPrefix), new RegExp(closedPrefix));
+  }
+  const { history } = await client.diagnose(url);
   assert.equal(history?.rule, hasDefaultRetention ? 'default' : 'unset');
   return client;
 }

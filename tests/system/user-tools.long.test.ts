@@ -14,7 +14,8 @@ const write = (name: string, text: string): Promise<void> => writeFile(join(dire
 
 before(async () => {
   const tools = ['jest@30.5.2', 'vitest@4.1.12', 'typescript@5.9.3', 'nock@15.0.7', 'msw@3.0.13'];
-  await installInto(directory.path, ['--ignore-scripts', await packPackage(directory.path), ...tools]);
+  const lmdb = `lmdb@${manifest.devDependencies.lmdb}`;
+  await installInto(directory.path, ['--ignore-scripts', await packPackage(directory.path), lmdb, ...tools]);
 });
 after(() => directory[Symbol.asyncDispose]());
 

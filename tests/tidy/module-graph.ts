@@ -23,14 +23,6 @@ export function packageTarget(found: Import): { name: string; subpath: string } 
   return { name: parts.slice(0, length).join('/'), subpath: rest === '' ? '.' : `./${rest}` };
 }
 
-/** The source file behind an export or bin of a manifest, such as `src/index.ts`. */
-export function sourceOfTarget(target: string): string {
-  return posix
-    .normalize(target)
-    .replace(/^dist\//, 'src/')
-    .replace(/\.(d\.ts|js)$/, '.ts');
-}
-
 /** Every import that leads from one file of the repository to another, across packages as well. */
 export function findEdges(workspace: Workspace): Edge[] {
   const edges: Edge[] = [];
@@ -48,6 +40,6 @@ export function findEdges(workspace: Workspace): Edge[] {
 function exportedFile(workspace: Workspace, found: Import): string | null {
   const target = packageTarget(found);
   const owner = workspace.packages.find((candidate) => candidate.manifest.name === target?.name);
-  const source = target === null ? undefined : owner?.manifest.exports[target.subpath]?.['quorate-source'];
+  const source = target === null ? undefined : owner?.manifest.exports[target.subpath];
   return owner === undefined || source === undefined ? null : posix.join(owner.directory, source);
 }

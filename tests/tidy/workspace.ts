@@ -26,12 +26,8 @@ export type Package = {
 /** What the rules need of a package.json. */
 export type Manifest = {
   readonly name: string;
-  readonly version: string;
-  /** Whether it is never published. */
-  readonly private: boolean;
-  /** The folders of all packages: in the root's manifest only. */
-  readonly workspaces: readonly string[];
-  readonly exports: Readonly<Record<string, Readonly<Record<string, string>>>>;
+  /** The source of each export. The root's exports, which have conditions, repeat some of these. */
+  readonly exports: Readonly<Record<string, string>>;
   readonly bin: Readonly<Record<string, string>>;
   readonly scripts: Readonly<Record<string, string>>;
   readonly dependencies: Readonly<Record<string, string>>;
@@ -127,9 +123,6 @@ export function parseManifest(text: string): Manifest {
   const json: Partial<Manifest> = JSON.parse(text);
   return {
     name: json.name ?? '',
-    version: json.version ?? '',
-    private: json.private ?? false,
-    workspaces: json.workspaces ?? [],
     exports: json.exports ?? {},
     bin: json.bin ?? {},
     scripts: json.scripts ?? {},

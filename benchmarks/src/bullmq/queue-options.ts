@@ -16,7 +16,7 @@ export type QueueOptions = Pick<Settings, 'members' | 'rounds' | 'only'> & {
 const rowNames = queueRows.map(({ name }) => name);
 const defaultRows = queueRows.filter(({ table }) => table === 'peers').map(({ name }) => name);
 
-export const queueUsage = `Usage: npm run bench:bullmq -- [options]
+export const queueUsage = `Usage: npm run bench -- bullmq [options]
 
 Compares BullMQ on Quorate, Valkey and PostgreSQL, each flushing every write before it answers. Needs Linux. Valkey and
 PostgreSQL come from the PATH, and npm installs BullMQ at the first run.

@@ -45,11 +45,6 @@ export async function checkoutOf(version: string, run: Workspace): Promise<strin
 export async function buildCheckout(checkout: string, run: Workspace): Promise<string> {
   const { signal } = run;
   const builder = join(checkout, 'tests/runner/built-command.ts');
-  if (!existsSync(builder)) {
-    // Release 0.1.0 has a build for each package.
-    await execute('npm', ['run', 'build'], { cwd: checkout, signal });
-    return join(checkout, 'packages/cli/dist/main.js');
-  }
   const directory = await mkdtemp(join(run.directory, 'build-'));
   const script = 'import(process.argv[1]).then(({ buildCommand }) => buildCommand(process.argv[2]))';
   await execute(process.execPath, ['--eval', script, pathToFileURL(builder).href, directory], { signal });

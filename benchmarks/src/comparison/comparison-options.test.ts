@@ -8,7 +8,7 @@ function storeOf(name: string, line: string) {
   return storesOf(parseComparisonOptions(line.split(' '))).find((store) => store.name === name);
 }
 
-test('the flags of bench:watch and bench:recovery shape their rows', () => {
+test('the flags for watches and for a recovery shape their rows', () => {
   const watch =
     '--only watch,spread-watch --watchers 50 --keys 1,10,50 --streams 2 --in-flight 8 --warm-up 0';
   const small = storeOf('small', watch);

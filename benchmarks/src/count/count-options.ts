@@ -1,6 +1,6 @@
 import { integer, readFlags, UsageError } from '../options.ts';
 
-export const usage = `Usage: npm run bench:count -- [options]
+export const usage = `Usage: npm run bench -- count [options]
 
 Counts the calls and loop iterations of the client, the leader and the followers for nine kinds of operation, and compares
 them with benchmarks/counts.txt. Fails for a row that has grown, and names its functions that grew. Also fails for a row

@@ -1,7 +1,7 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import type { ProbeResult } from '@quorate/bench/internal';
+import type { ProbeResult } from '@quorate/bench';
 
 type Printed = {
   readonly samples: readonly { readonly startMs: number; readonly latencyMs: number | null }[];

@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Cluster } from '@quorate/bench';
 import {
+  AnswerCounts,
   awaitLeader,
+  type Cluster,
   type FaultKind,
   injectFault,
   nowMs,
@@ -9,8 +10,7 @@ import {
   readLeaderChanges,
   type Recovery,
   recoveryOf,
-  AnswerCounts,
-} from '@quorate/bench/internal';
+} from '@quorate/bench';
 
 /** A client that puts every 20 ms and keeps a lease alive. `leader` is an index of `endpoints`. */
 export type StartProbe = (

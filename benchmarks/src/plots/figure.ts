@@ -21,8 +21,8 @@ export type Panel = {
   readonly x: Axis;
   readonly y: Axis;
   readonly lines: readonly Line[];
-  /** Draws each value as a filled step up to the next, and marks the time 0. */
-  readonly isTimeline?: boolean;
+  /** Makes the panel a timeline: each value is a filled step up to the next, and a band covers x from 0 to this value. */
+  readonly pauseEnd?: number;
 };
 
 export type Figure = {
@@ -40,6 +40,7 @@ const noteHeight = 17;
 const margin = { left: 78, right: 24, top: 32, bottom: 54 };
 const ink = '#1f2328';
 const faintInk = '#57606a';
+export const pauseColor = '#d7301f';
 
 type Style = { readonly color: string; readonly symbol: string; readonly dash: 'solid' | number[] };
 
@@ -134,7 +135,7 @@ function axisOf({ logBase, ...axis }: Axis, gridIndex: number, nameGap: number) 
   };
 }
 
-function seriesOf({ system, points }: Line, { isTimeline }: Panel, index: number): LineSeriesOption {
+function seriesOf({ system, points }: Line, { pauseEnd }: Panel, index: number): LineSeriesOption {
   const { color, symbol, dash } = quorateStyles[system] ?? etcdStyle;
   const series: LineSeriesOption = {
     type: 'line',
@@ -148,18 +149,16 @@ function seriesOf({ system, points }: Line, { isTimeline }: Panel, index: number
     ...(symbol === etcdStyle.symbol ? { symbolSize: 13, z: 2 } : { symbolSize: 9, z: 3 }),
     lineStyle: { width: 2, type: dash },
   };
-  if (isTimeline !== true) return series;
+  if (pauseEnd === undefined) return series;
   return {
     ...series,
     step: 'end',
     symbol: 'none',
-    lineStyle: { width: 1.5 },
+    lineStyle: { width: 1 },
     areaStyle: { opacity: 0.3 },
-    markLine: {
-      data: [{ xAxis: 0 }],
-      symbol: 'none',
-      label: { show: false },
-      lineStyle: { color: '#d55e00', width: 1.5 },
+    markArea: {
+      data: [[{ xAxis: 0 }, { xAxis: pauseEnd }]],
+      itemStyle: { color: pauseColor, opacity: 0.45 },
     },
   };
 }

@@ -1,11 +1,19 @@
 import { mkdtempDisposable } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type BenchObserver, Cluster, type System } from '@quorate/bench';
-import { AnswerCounts, awaitLeader, injectFault, nowMs } from '@quorate/bench/internal';
+import {
+  AnswerCounts,
+  awaitLeader,
+  type BenchObserver,
+  Cluster,
+  injectFault,
+  nowMs,
+  type System,
+} from '@quorate/bench';
 import type { Workspace } from '../comparison/deployment.ts';
 import { etcdStore } from '../failover/etcd-store.ts';
 import { SteadyWriter } from '../failover/steady-writer.ts';
+import { type AcknowledgedWrite, pauseAtFault } from './fault-pause.ts';
 import type { Fault, Outage } from './plot-data.ts';
 import { type AvailabilitySettings, clusterSettings } from './settings.ts';
 
@@ -47,10 +55,14 @@ async function measureOutage(
   const { leader } = await awaitLeader(cluster, signal);
   const store = etcdStore(system);
   const answers = new AnswerCounts(nowMs());
+  const acknowledged: AcknowledgedWrite[] = [];
   const writer = new SteadyWriter(async (number) => {
     const follower = (leader + 1 + (number % (members - 1))) % members;
+    const beganMs = nowMs();
     await store.put(cluster, follower, `written-${number}`);
-    answers.record(nowMs());
+    const answeredMs = nowMs();
+    answers.record(answeredMs);
+    acknowledged.push({ beganMs, answeredMs });
   });
   try {
     await sleep(warmUpMs + beforeMs, undefined, { signal });
@@ -58,16 +70,14 @@ async function measureOutage(
       throw new Error(`${system.name} changed its leader before the fault. Measure on an idle machine`);
     }
     // Whole milliseconds of the counts, so that the intervals fit exactly.
-    const faultMs = answers.startMs + Math.round(nowMs() - answers.startMs);
+    const faultMs = answers.startMs + Math.ceil(nowMs() - answers.startMs);
     await injectFault(cluster, leader, fault);
     await sleep(afterMs, undefined, { signal });
     const endMs = faultMs + afterMs;
-    const gap = answers.longestGap(faultMs, endMs);
     return {
       system: system.name,
       fault,
-      gapMs: Math.round(gap.lengthMs),
-      isOpen: Math.round(gap.startMs + gap.lengthMs - endMs) >= 0,
+      ...pauseAtFault(acknowledged, faultMs, endMs),
       writes: answers.counts(faultMs - beforeMs, endMs, intervalMs),
     };
   } finally {

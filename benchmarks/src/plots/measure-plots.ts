@@ -1,8 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type BenchObserver, describeMachine, findEtcd, quorateSystem, type System } from '@quorate/bench';
+import { type BenchObserver, describeMachine, quorateSystem, type System } from '@quorate/bench';
 import { buildCheckout, thisCheckout } from '../comparison/built-quorate.ts';
 import type { Workspace } from '../comparison/deployment.ts';
+import { buildEtcd } from '../comparison/go-programs.ts';
 import type { ReplicationMode } from '../options.ts';
 import { Progress } from '../progress.ts';
 import { measureAvailability } from './measure-availability.ts';
@@ -12,7 +13,7 @@ import { clusterSettings, fullSettings, quickSettings } from './settings.ts';
 
 const modes: readonly ReplicationMode[] = ['vanilla', 'pipelined', 'nilext'];
 
-/** Builds Quorate as users install it, and makes the chosen measurements one after the other. */
+/** Builds the tables' etcd, and Quorate as users install it, and makes the chosen measurements one after the other. */
 export async function measurePlots(
   only: ReadonlySet<MeasurementName>,
   isQuick: boolean,
@@ -20,17 +21,17 @@ export async function measurePlots(
 ): Promise<PlotData> {
   const { availability, speed, roundTrips } = isQuick ? quickSettings : fullSettings;
   const { signal } = workspace;
-  const etcd = [findEtcd()].filter((system) => system !== null);
-  console.error(`Measuring Quorate ${etcd[0] ? `and ${etcd[0].name}` : 'alone: no etcd is on the PATH'}`);
+  const etcd = await buildEtcd();
+  console.error(`Measuring Quorate and ${etcd.name}`);
   const command = { file: process.execPath, args: [await buildCheckout(thisCheckout, workspace)] };
   const quorate = (replication: ReplicationMode): System =>
     quorateSystem({ quorate: command, replication, engine: clusterSettings.engine });
-  const all = [...modes.map(quorate), ...etcd];
+  const all = [...modes.map(quorate), etcd];
   const origin = await describeOrigin(isQuick);
   return {
     ...(only.has('availability') && {
       availability: await measure('availability', origin, availability, (observer) =>
-        measureAvailability([quorate('pipelined'), ...etcd], availability, observer, workspace),
+        measureAvailability([quorate('pipelined'), etcd], availability, observer, workspace),
       ),
     }),
     ...(only.has('speed') && {

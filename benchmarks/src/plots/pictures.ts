@@ -48,26 +48,26 @@ function availabilityFigure(measurement: Measurement<AvailabilitySettings, Outag
   const panelOf = (system: string, fault: Fault): Panel[] => {
     const outages = measurement.results
       .filter((outage) => outage.system === system && outage.fault === fault)
-      .toSorted((one, other) => one.gapMs - other.gapMs);
+      .toSorted((one, other) => one.pauseMs - other.pauseMs);
     const median = outages[outages.length >> 1];
     if (median === undefined) return [];
     // The last value is repeated at the end of its interval, so that its step is drawn.
     const points = [...median.writes, ...median.writes.slice(-1)].map(
       (count, index) => [(index * intervalMs - beforeMs) / 1000, (count * 1000) / intervalMs] as const,
     );
-    const gap = `${median.isOpen ? 'over ' : ''}${median.gapMs.toLocaleString('en-US')} ms`;
+    const pause = `${median.isOpen ? 'over ' : ''}${median.pauseMs.toLocaleString('en-US')} ms`;
     return [
       {
-        title: `${faultTitles[fault]}: longest pause ${gap}`,
+        title: `${faultTitles[fault]}: writes pause for ${pause}`,
         x: { name: 'time since the fault (s)', min: -beforeMs / 1000, max: afterMs / 1000 },
         y: { name: 'writes per second', min: 0, max: writesPerSecondMax },
         lines: [{ system, points }],
-        isTimeline: true,
+        pauseEnd: median.pauseMs / 1000,
       },
     ];
   };
   return {
-    title: 'Successful writes while the leader fails',
+    title: 'Successful writes while the leader of a cluster of servers fails',
     rows: systemsOf(measurement.results).map((system) => [
       ...panelOf(system, 'kill'),
       ...panelOf(system, 'pause'),
@@ -76,7 +76,9 @@ function availabilityFigure(measurement: Measurement<AvailabilitySettings, Outag
     notes: [
       `${measurement.cluster.members} members. A write begins every 10 ms, and answers are counted every ${intervalMs} ms. ` +
         (rounds === 1 ? 'One round.' : `Of ${rounds} rounds, that with the median pause.`),
+      'The red band is the pause: from the fault until a write that began after the fault succeeds.',
       `Writes that waited for the new leader are answered together. Such peaks are cut off at ${writesPerSecondMax}.`,
+      'The members are servers. Embedded members wait longer before they replace a leader that hangs.',
     ],
     origin: measurement,
   };

@@ -2,19 +2,16 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Machine } from '@quorate/bench';
+import type { Pause } from './fault-pause.ts';
 import type { AvailabilitySettings, clusterSettings, LoadSettings } from './settings.ts';
 
 export type Fault = 'kill' | 'pause';
 export type Operation = 'put' | 'get';
 
 /** One fault of one leader. */
-export type Outage = {
+export type Outage = Pause & {
   readonly system: string;
   readonly fault: Fault;
-  /** The longest time without an acknowledged write after the fault. */
-  readonly gapMs: number;
-  /** Whether that time lasted until the end of the measurement. */
-  readonly isOpen: boolean;
   /** The acknowledged writes of each interval, from `beforeMs` before the fault on. */
   readonly writes: readonly number[];
 };

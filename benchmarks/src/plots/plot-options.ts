@@ -1,10 +1,10 @@
 import { choice, readFlags } from '../options.ts';
 import type { MeasurementName } from './plot-data.ts';
 
-export const usage = `Usage: npm run bench:plots -- [options]
+export const usage = `Usage: npm run bench -- plots [options]
 
-Measures Quorate, and etcd if it is on the PATH, in about seven minutes. Replaces the data in
-benchmarks/plots.json and the pictures in docs/images. An interrupted run changes neither.
+Measures Quorate and etcd in about seven minutes. Needs Go, which builds the etcd of benchmarks/go/go.mod.
+Replaces the data in benchmarks/plots.json and the pictures in docs/images. An interrupted run changes neither.
 
 Options:
   --only <list>  some of availability, throughput, latency and round-trips, separated by commas;

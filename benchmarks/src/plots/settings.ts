@@ -32,19 +32,20 @@ export type Settings = {
   readonly roundTrips: LoadSettings;
 };
 
-const outage = { beforeMs: 1_000, afterMs: 3_000, intervalMs: 50 };
+// An interval holds two writes. With only one, the timer's jitter would leave intervals empty.
+const outage = { beforeMs: 500, afterMs: 2_000, intervalMs: 20 };
 const requests = { valueSizeBytes: 256, connections: 8 };
 const fullLoad = { ...requests, keys: 1_000, warmsCluster: true, warmUpMs: 1_000 };
 const quickLoad = { ...requests, keys: 100, warmsCluster: false, warmUpMs: 150, durationMs: 400 };
 
 export const fullSettings: Settings = {
-  availability: { ...outage, rounds: 3, warmUpMs: 1_500 },
+  availability: { ...outage, rounds: 3, warmUpMs: 2_000 },
   speed: { ...fullLoad, clients: [1, 4, 16, 64, 256], roundTripsMs: [0], durationMs: 2_500 },
   roundTrips: { ...fullLoad, clients: [1], roundTripsMs: [0, 5, 10, 25, 50], durationMs: 2_000 },
 };
 
 export const quickSettings: Settings = {
-  availability: { ...outage, rounds: 1, warmUpMs: 300 },
+  availability: { ...outage, rounds: 1, warmUpMs: 800 },
   speed: { ...quickLoad, clients: [1, 16, 256], roundTripsMs: [0] },
   // A new client needs several round trips to connect.
   roundTrips: { ...quickLoad, clients: [1], roundTripsMs: [0, 10, 50], warmsCluster: true, warmUpMs: 800 },

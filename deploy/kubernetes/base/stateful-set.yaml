@@ -69,15 +69,15 @@ spec:
             - name: QUORATE_DATA_DIR
               value: /data
             - name: QUORATE_LISTEN_CLIENT_URLS
-              value: http://0.0.0.0:2379
+              value: http://[::]:2379
             - name: QUORATE_ADVERTISE_CLIENT_URLS
               value: http://$(POD_NAME).quorate:2379
             - name: QUORATE_LISTEN_PEER_URLS
-              value: http://0.0.0.0:2380
+              value: http://[::]:2380
             - name: QUORATE_INITIAL_ADVERTISE_PEER_URLS
               value: http://$(POD_NAME).quorate:2380
             - name: QUORATE_LISTEN_METRICS_URLS
-              value: http://0.0.0.0:2381
+              value: http://[::]:2381
             # Whoever reaches the ports may do everything. The overlay tls changes that.
             - name: QUORATE_ALLOW_PLAINTEXT
               value: "true"
@@ -86,9 +86,6 @@ spec:
               value: quorate-0=http://quorate-0.quorate:2380,quorate-1=http://quorate-1.quorate:2380,quorate-2=http://quorate-2.quorate:2380
             - name: QUORATE_INITIAL_CLUSTER_STATE
               value: auto
-            # With a backup, pods without data bootstrap no cluster before it has answered.
-            - name: QUORATE_WAIT_FOR_BACKUP
-              value: "true"
             # New members ask here to be added. Commands in the container use it as well.
             - name: QUORATE_ENDPOINTS
               value: http://quorate-0.quorate:2379,http://quorate-1.quorate:2379,http://quorate-2.quorate:2379

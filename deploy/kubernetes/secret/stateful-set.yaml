@@ -18,12 +18,12 @@ spec:
                 fieldRef:
                   fieldPath: metadata.namespace
             - name: QUORATE_LISTEN_CLIENT_URLS
-              value: https://0.0.0.0:2379
+              value: https://[::]:2379
             # The certificate of a member names these hosts.
             - name: QUORATE_ADVERTISE_CLIENT_URLS
               value: https://$(POD_NAME).quorate:2379,https://quorate-client:2379,https://quorate-client.$(POD_NAMESPACE):2379,https://quorate-client.$(POD_NAMESPACE).svc:2379,https://quorate-client.$(POD_NAMESPACE).svc.cluster.local:2379
             - name: QUORATE_LISTEN_PEER_URLS
-              value: https://0.0.0.0:2380
+              value: https://[::]:2380
             - name: QUORATE_INITIAL_ADVERTISE_PEER_URLS
               value: https://$(POD_NAME).quorate:2380
             # The port of metrics and probes needs no TLS: they tell nothing of keys and users.

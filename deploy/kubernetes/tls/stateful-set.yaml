@@ -14,11 +14,11 @@ spec:
                 fieldRef:
                   fieldPath: metadata.name
             - name: QUORATE_LISTEN_CLIENT_URLS
-              value: https://0.0.0.0:2379
+              value: https://[::]:2379
             - name: QUORATE_ADVERTISE_CLIENT_URLS
               value: https://$(POD_NAME).quorate:2379
             - name: QUORATE_LISTEN_PEER_URLS
-              value: https://0.0.0.0:2380
+              value: https://[::]:2380
             - name: QUORATE_INITIAL_ADVERTISE_PEER_URLS
               value: https://$(POD_NAME).quorate:2380
             # The port of metrics and probes needs no TLS: they tell nothing of keys and users.

@@ -1,16 +1,18 @@
 import assert from 'node:assert/strict';
 import { registerHooks } from 'node:module';
 import { test } from 'node:test';
-import { promisify } from 'node:util';
 import { KeyValue, QuorateClient, QuorateError } from '@quorate/client';
 import { warningsOf } from '@quorate/client/testing';
 import { createStorage } from 'unstorage';
+import { abandonCopy, copyQueues, quorateBackend } from './bullmq.ts';
 import { QuorateRateLimitStore } from './express-rate-limit.ts';
 import { QuorateSessionStore } from './express-session.ts';
 import { QuorateKeyv } from './keyv.ts';
 import { QuorateThrottlerStorage } from './nestjs-throttler.ts';
 import { QuorateRunCoordinator } from './node-cron.ts';
+import { traceQuorate } from './opentelemetry.ts';
 import { QuoratePubSub } from './pubsub.ts';
+import { createAdapter } from './socket-io.ts';
 import { startMember } from './testing/test-member.ts';
 import { quorateDriver } from './unstorage.ts';
 
@@ -26,6 +28,40 @@ test('each adapter refuses a misspelt option', () => {
   assert.throws(() => quorateDriver(withClient({ base: 'a' })), /did you mean prefix/);
 });
 
+test('each adapter refuses an option that it does not have, unless that has no value', async () => {
+  const makers: ((options: { client: QuorateClient }) => unknown)[] = [
+    (options) => new QuorateKeyv(options),
+    (options) => new QuorateRateLimitStore(options),
+    (options) => new QuorateRunCoordinator(options),
+    (options) => new QuorateSessionStore(options),
+    (options) => new QuoratePubSub(options),
+    (options) => new QuorateThrottlerStorage(options),
+    createAdapter,
+    quorateBackend,
+    quorateDriver,
+  ];
+  const [given, unset] = [
+    { client, dryRun: true },
+    { client, dryRun: undefined },
+  ];
+  const refusal = { code: 'invalid-argument', message: /has no option dryRun/ };
+  for (const make of makers) {
+    assert.throws(() => make(given), refusal);
+    make(unset);
+  }
+  await assert.rejects(copyQueues({ ...given, from: [] }), refusal);
+  await assert.rejects(abandonCopy({ ...given, queues: ['mail'] }), refusal);
+  assert.throws(() => Reflect.apply(traceQuorate, null, [{ dryRun: true }]), refusal);
+  const pubsub = new QuoratePubSub({ client }) as { publish(...values: unknown[]): Promise<void> };
+  await assert.rejects(pubsub.publish('orders', 'one', { dryRun: true }), refusal);
+});
+
+test('a driver refuses the ttl of an unset variable, which would keep items for ever', () => {
+  for (const ttl of [Number.NaN, ''])
+    assert.throws(() => quorateDriver({ client, ttl: ttl as number }), /ttl must be a positive number/);
+  for (const ttl of [0, '0', null, undefined]) quorateDriver({ client, ttl: ttl as number });
+});
+
 test('a number may be the text of a variable, and other text fails at the start', async () => {
   const limits = new QuorateRateLimitStore({ client, prefix: 'limits/' });
   limits.init({ windowMs: '900000' as never });
@@ -37,16 +73,9 @@ test('a number may be the text of a variable, and other text fails at the start'
   assert.throws(() => quorateDriver(options), /ttl must be a positive number of seconds/);
 });
 
-test('a session store with an unusable ttl warns, and keeps sessions whose cookies expire', async () => {
-  for (const ttl of [0, -1, Number.NaN, Infinity, '', '1h']) {
-    const warnings = await warningsOf(async () => {
-      const store = new QuorateSessionStore({ client, prefix: `ttl ${ttl}/`, ttl: ttl as number });
-      const cookie = { originalMaxAge: 3_600_000, expires: new Date(Date.now() + 3_600_000) };
-      await promisify(store.set.bind(store))('ada', { cookie });
-    });
-    assert.match(warnings.join(), /ttl must be a positive number of seconds/);
-    assert.equal(await client.count({ prefix: `ttl ${ttl}/` }), 1);
-  }
+test('a session store refuses an unusable ttl', () => {
+  for (const ttl of [0, -1, Number.NaN, Infinity, '', '1h'])
+    assert.throws(() => new QuorateSessionStore({ client, ttl: ttl as number }), /^RangeError: ttl must be/);
 });
 
 test('what comes through a framework is never refused', async () => {
@@ -57,10 +86,7 @@ test('what comes through a framework is never refused', async () => {
     await storage.setItem('key', 'three', { ttl: 60 });
     assert.equal(await storage.getItem('key'), 'three');
   });
-  assert.deepEqual(warnings, [
-    'quorateDriver ignores the option driver. It takes client, prefix, ttl.',
-    'setItem has no option expirationTtl: did you mean ttl? It is in seconds.',
-  ]);
+  assert.deepEqual(warnings, ['setItem has no option expirationTtl: did you mean ttl? It is in seconds.']);
 });
 
 /** Loads a module again with all that it imports from the sources, as if the packages were installed twice. */

@@ -1,4 +1,4 @@
-import { OptionNames } from '@quorate/client/internal';
+import { OptionNames } from '@quorate/client';
 import type { IQueueBackend } from 'bullmq';
 import { QuorateBackend } from './bullmq/backend.ts';
 import { FetchPause } from './bullmq/locks/fetch-pause.ts';

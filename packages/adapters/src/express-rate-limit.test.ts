@@ -57,3 +57,12 @@ test('a counter belongs to its window, expires, and never falls below zero', asy
   assert.throws(() => store.init({ windowMs: 0 }), /windowMs must be a positive number/);
   await assert.rejects(store.increment('ada'), /windowMs must be a positive number/);
 });
+
+test('a store refuses a second limiter with another window, and counts no request in the wrong one', async () => {
+  const store = new QuorateRateLimitStore({ client, prefix: 'shared/' });
+  for (const windowMs of [hourMs, String(hourMs)]) store.init({ windowMs: windowMs as number });
+  const refusal = { code: 'invalid-argument', message: /give each a QuorateRateLimitStore of its own/ };
+  assert.throws(() => store.init({ windowMs: 1_000 }), refusal);
+  await assert.rejects(store.increment('ada'), refusal);
+  assert.equal(await client.count({ prefix: 'shared/' }), 0);
+});

@@ -1,5 +1,4 @@
-import { type QuorateClient, QuorateError } from '@quorate/client';
-import { OptionNames } from '@quorate/client/internal';
+import { OptionNames, type QuorateClient, QuorateError } from '@quorate/client';
 import type { ClientRateLimitInfo, Store } from 'express-rate-limit';
 import { adapterNames, type AdapterOptions, adapterSpellings, KeySpace } from './key-space.ts';
 import { positiveNumber } from './numeric-option.ts';
@@ -21,7 +20,8 @@ export class QuorateRateLimitStore implements Store {
   readonly prefix: string;
   readonly #client: QuorateClient;
   readonly #space: KeySpace;
-  #windowMs = 60_000;
+  /** The different windows of the limiters that have this store. */
+  readonly #windowsMs: number[] = [];
 
   constructor(options: AdapterOptions) {
     storeOptions.check('QuorateRateLimitStore', options, arguments[1]);
@@ -31,10 +31,10 @@ export class QuorateRateLimitStore implements Store {
     this.#space = new KeySpace(options.client, this.prefix);
   }
 
-  /** The limiter calls it. */
+  /** The limiter calls it. A second limiter with another window is refused, because a hit does not name its limiter. */
   init({ windowMs }: { readonly windowMs: number }): void {
-    // Some limiters only log what `init` throws. Their requests must then fail, and not use the default.
-    this.#windowMs = windowMs;
+    // Some limiters only log what `init` throws. Their requests must then fail, and not use another window.
+    if (!this.#windowsMs.some((each) => String(each) === String(windowMs))) this.#windowsMs.push(windowMs);
     this.#counter('');
   }
 
@@ -70,7 +70,13 @@ export class QuorateRateLimitStore implements Store {
   }
 
   #counter(key: string): { name: string; resetTime: Date; ttlSeconds: number } {
-    const windowMs = positiveNumber('windowMs', this.#windowMs, 'milliseconds');
+    const [windowMs = 60_000, otherMs] = this.#windowsMs.map((each) =>
+      positiveNumber('windowMs', each, 'milliseconds'),
+    );
+    if (otherMs !== undefined) {
+      const problem = `limiters with windows of ${windowMs} and ${otherMs} ms share one store`;
+      throw new QuorateError('invalid-argument', `${problem}: give each a QuorateRateLimitStore of its own`);
+    }
     if (windowMs === Infinity) throw new RangeError('windowMs must be finite');
     const nowMs = Date.now();
     const window = Math.floor(nowMs / windowMs);

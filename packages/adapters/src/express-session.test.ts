@@ -204,11 +204,11 @@ test('follows a cookie whose life has become longer or shorter', async () => {
 type Handler = (request: IncomingMessage & { session: Session & Visit }, response: ServerResponse) => void;
 
 /** A server with express-session, as a program has it. */
-async function serve(store: session.Store, handler: Handler): Promise<string> {
+async function serve(store: session.Store, handler: Handler, resave = false): Promise<string> {
   const use = session({
     store,
     secret: 'test',
-    resave: false,
+    resave,
     saveUninitialized: false,
     cookie: { maxAge: hourMs },
   });
@@ -220,72 +220,6 @@ async function serve(store: session.Store, handler: Handler): Promise<string> {
   await once(server, 'listening');
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
-
-test('a change of a session survives concurrent saves that change nothing', async () => {
-  const { store, get, set } = open();
-  const compareAndSet = promisify(store.compareAndSet.bind(store));
-  const dataOf = (visits: number) =>
-    ({ cookie: cookieFor(hourMs), visits, __fastifySessionMetadata: { generation: 'one' } }) as Visit;
-  await set('a', dataOf(0));
-  await Promise.all([0, 0, 1, 0, 0].map(async (visits) => compareAndSet('a', 'one', dataOf(visits))));
-  assert.equal((await get('a'))?.visits, 1);
-});
-
-test('a change of a session survives an unchanged save when both wait behind another one', async () => {
-  const { store, get, set } = open();
-  const compareAndSet = promisify(store.compareAndSet.bind(store));
-  const dataOf = (visits: number) =>
-    ({ cookie: cookieFor(hourMs), visits, __fastifySessionMetadata: { generation: 'one' } }) as Visit;
-  await set('a', dataOf(0));
-  const first = compareAndSet('a', 'one', dataOf(0));
-  await Promise.resolve();
-  await Promise.all([first, ...[1, 0].map(async (visits) => compareAndSet('a', 'one', dataOf(visits)))]);
-  assert.equal((await get('a'))?.visits, 1);
-});
-
-test('a change of a session survives an unchanged save that arrives while the change is written', async () => {
-  const { store, get, set } = open();
-  const compareAndSet = promisify(store.compareAndSet.bind(store));
-  const dataOf = (visits: number) =>
-    ({ cookie: cookieFor(hourMs), visits, __fastifySessionMetadata: { generation: 'one' } }) as Visit;
-  await set('a', dataOf(0));
-  const first = [0, 1].map(async (visits) => compareAndSet('a', 'one', dataOf(visits)));
-  await Promise.resolve();
-  await Promise.all([...first, compareAndSet('a', 'one', dataOf(0))]);
-  assert.equal((await get('a'))?.visits, 1);
-  await compareAndSet('a', 'one', dataOf(0));
-  assert.equal((await get('a'))?.visits, 0);
-});
-
-test('a save that repeats the previous one is written if another process has replaced the session', async (context) => {
-  const { store, get, set } = open();
-  const compareAndSet = promisify(store.compareAndSet.bind(store));
-  const dataOf = (visits: number) => ({ cookie: cookieFor(hourMs), visits }) as Visit;
-  await set('a', dataOf(0));
-  const read = client.get.bind(client);
-  context.mock.method(client, 'get').mock.mockImplementationOnce(async (key) => {
-    await set('a', dataOf(2));
-    return read(key);
-  }, 1);
-  const first = compareAndSet('a', 'a', dataOf(1));
-  await Promise.resolve();
-  await Promise.all([first, compareAndSet('a', 'a', dataOf(1))]);
-  assert.equal((await get('a'))?.visits, 1);
-});
-
-test('a change that began after a save had returned survives the repeats of that save', async () => {
-  const { store, get, set } = open();
-  const compareAndSet = promisify(store.compareAndSet.bind(store));
-  const save = async (visits: number) =>
-    compareAndSet('a', 'a', { cookie: cookieFor(hourMs), visits } as Visit);
-  await set('a', { cookie: cookieFor(hourMs), visits: 0 });
-  const first = Promise.all([0, 1].map(save));
-  await Promise.resolve();
-  const repeats = Promise.all([0, 1].map(save));
-  await first;
-  await Promise.all([repeats, save(0)]);
-  assert.equal((await get('a'))?.visits, 0);
-});
 
 test('the later of two concurrent saves wins, even if it equals the stored session', async () => {
   const { store, get, set } = open();
@@ -334,6 +268,54 @@ test('two servers share the sessions of express-session, and requests that only 
   }
   assert.equal(await revision(sid), written);
   assert.equal(await (await fetch(first, { headers: { cookie } })).text(), '2');
+});
+
+for (const resave of [false, true]) {
+  test(`with resave: ${resave}, a request that only reads undoes neither a change nor a logout`, async () => {
+    let [entered, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const handler: Handler = ({ url, session: own }, response) => {
+      const end = (): void => void response.end(String(own.visits));
+      if (url === '/visit') own.visits = (own.visits ?? 0) + 1;
+      if (url === '/destroy') return void own.destroy(end);
+      if (url === '/regenerate') return void own.regenerate(end);
+      if (!url?.startsWith('/slow')) return end();
+      entered.resolve();
+      void released.promise.then(() => (url === '/slow/save' ? own.save(end) : end()));
+    };
+    const url = await serve(open().store, handler, resave);
+    for (const slowPath of ['/slow', '/slow/save']) {
+      for (const [path, expected] of [
+        ['/visit', '2'],
+        ['/destroy', 'undefined'],
+        ['/regenerate', 'undefined'],
+      ] as const) {
+        [entered, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+        const login = await fetch(`${url}/visit`);
+        await login.text();
+        const cookie = login.headers.get('set-cookie')?.split(';')[0] ?? '';
+        const ask = async (each: string): Promise<string> =>
+          (await fetch(url + each, { headers: { cookie } })).text();
+        const slow = ask(slowPath);
+        await entered.promise;
+        await ask(path);
+        released.resolve();
+        assert.deepEqual([await slow, await ask('/')], ['1', expected]);
+      }
+    }
+  });
+}
+
+test('a loaded session saves a change, its reversal, and a change of only its cookie', async () => {
+  const { store, get, set } = open();
+  await set('1', { cookie: cookieFor(hourMs), visits: 1 });
+  const loaded: Visit = (await promisify(store.load.bind(store))('1')) ?? assert.fail();
+  for (const visits of [2, 1]) {
+    await set('1', Object.assign(loaded, { visits }));
+    assert.equal((await get('1'))?.visits, visits);
+  }
+  loaded.cookie.maxAge = 24 * hourMs;
+  await set('1', loaded);
+  assert.equal(Math.round(((await get('1'))?.cookie.originalMaxAge ?? 0) / hourMs), 24);
 });
 
 test('a request that only reads its session makes one call to the cluster', async (context) => {

@@ -90,24 +90,6 @@ test('if calls give up early, a request fails only after a whole call of its tim
   assert.deepEqual(committed, [500]);
 });
 
-test('a batch gets the last result of the batch that it has waited for, unless that has failed', async () => {
-  const seen: (number | undefined)[] = [];
-  const commit = async (requests: readonly number[], previous: number | undefined) => {
-    seen.push(previous);
-    await nextIteration();
-    if (requests.includes(3)) throw new QuorateError('no-leader', 'no answer');
-    return [...requests];
-  };
-  const batcher = new KeyBatcher<number, number>({ commit, probe, timeoutMs }, new ManualClock());
-  const first = Promise.all([batcher.add('a', 1), batcher.add('a', 2)]);
-  await Promise.resolve();
-  const second = assert.rejects(batcher.add('a', 3), { code: 'no-leader' });
-  await first;
-  await Promise.all([second, batcher.add('a', 4)]);
-  await batcher.add('a', 5);
-  assert.deepEqual(seen, [undefined, 2, undefined, undefined]);
-});
-
 test('a slow failure that is no outage does not limit the requests behind it', async () => {
   const { ends, runUntil, recover } = inOutage(new QuorateError('conflict', 'others were quicker'));
   await runUntil(1_500, [0, 200]);

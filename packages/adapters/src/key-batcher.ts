@@ -8,15 +8,12 @@ export const waitingMax = 50_000;
 const refusals: ReadonlySet<string> = new Set(['invalid-argument', 'invalid-value', 'request-too-large']);
 
 type KeyCalls<Request, Result> = {
-  /**
-   * Gets one or more requests for the same key, and returns their results in the same order. If they have arrived while
-   * the key's previous batch was under way, and that batch has succeeded, `previous` is its last result.
-   */
-  readonly commit: (requests: readonly Request[], previous: Result | undefined) => Promise<Result[]>;
+  /** Gets one or more requests for the same key, and returns their results in the same order. */
+  readonly commit: (requests: readonly Request[]) => Promise<Result[]>;
   /** A call on the request's key that changes nothing, and finds out whether the cluster answers again. */
   readonly probe: (request: Request) => Promise<unknown>;
-  /** The client's timeout of one call. The clients of earlier releases do not tell it, so only a failed probe ends a wait. */
-  readonly timeoutMs: () => number | undefined;
+  /** The client's timeout of one call. */
+  readonly timeoutMs: () => number;
 };
 
 type BatcherClock = Pick<Clock, 'nowMs' | 'setTimer'>;
@@ -71,8 +68,7 @@ export class KeyBatcher<Request, Result> {
       while (outage !== null && waiting.length > 0) outage = await this.#probe(waiting, outage);
       batch.waiting = null;
       const requests = waiting.map(({ request }) => request);
-      const result = previous?.status === 'fulfilled' ? previous.value : undefined;
-      const outcomes = requests.length > 0 ? await this.#settle(requests, result) : [];
+      const outcomes = requests.length > 0 ? await this.#settle(requests) : [];
       if (this.#latest.get(key) === batch) this.#latest.delete(key);
       for (const [index, outcome] of outcomes.entries()) {
         const { resolve, reject } = waiting[index] as Waiter<Request, Result>;
@@ -96,7 +92,6 @@ export class KeyBatcher<Request, Result> {
     let cancelTimer: (() => void) | undefined;
     const timeoutMs = this.#calls.timeoutMs();
     const expire = (): void => {
-      if (timeoutMs === undefined) return;
       const overdueMs = this.#clock.nowMs() - timeoutMs;
       rejectUntil(waiting, overdueMs, outage);
       if (waiting[0]) cancelTimer = this.#clock.setTimer(waiting[0].arrivedMs - overdueMs, expire);
@@ -114,20 +109,17 @@ export class KeyBatcher<Request, Result> {
     }
   }
 
-  async #settle(
-    requests: readonly Request[],
-    previous: Result | undefined,
-  ): Promise<PromiseSettledResult<Result>[]> {
+  async #settle(requests: readonly Request[]): Promise<PromiseSettledResult<Result>[]> {
     try {
-      return (await this.#calls.commit(requests, previous)).map((value) => ({ status: 'fulfilled', value }));
+      return (await this.#calls.commit(requests)).map((value) => ({ status: 'fulfilled', value }));
     } catch (reason) {
       if (requests.length === 1 || !(reason instanceof QuorateError && refusals.has(reason.code)))
         return requests.map(() => ({ status: 'rejected', reason }));
       // Split the batch, so that an invalid request does not fail the valid ones.
       const half = Math.floor(requests.length / 2);
       return [
-        ...(await this.#settle(requests.slice(0, half), previous)),
-        ...(await this.#settle(requests.slice(half), previous)),
+        ...(await this.#settle(requests.slice(0, half))),
+        ...(await this.#settle(requests.slice(half))),
       ];
     }
   }

@@ -1,13 +1,14 @@
 import {
   compare,
   type KeyValue,
+  type NameList,
   type Operation,
   operation,
   type OperationResult,
   type QuorateClient,
+  readFittingPage,
   transactionOperationsMax,
 } from '@quorate/client';
-import { type NameList, readFittingPage } from '@quorate/client/internal';
 import { type Reservation, reserve } from './reservation.ts';
 import { type LeaseClock, SharedLeases } from './shared-leases.ts';
 import { inSteps, type Step } from './steps.ts';

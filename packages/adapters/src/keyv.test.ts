@@ -13,6 +13,9 @@ const client = await startMember();
 
 /** The suite is for Keyv 5. In Keyv 6, the deletion of many keys resolves to an array. */
 const outdated = '.deleteMany([keys]) with nonexistent keys resolves to false';
+/** This test of the suite gives one store to two namespaces. */
+const refused = "iterator() doesn't yield values from other namespaces";
+const mixing = { code: 'invalid-argument', message: /give each Keyv a store of its own/ };
 
 for (const [version, Keyv] of [
   [5, Keyv5],
@@ -24,9 +27,10 @@ for (const [version, Keyv] of [
       beforeEach,
       afterEach,
       it(name: string, run: (context: unknown) => Promise<void>) {
-        test(name, { skip: version === 6 && name === outdated }, async (context) =>
-          run({ expect: expectIn(context) }),
-        );
+        test(name, { skip: version === 6 && name === outdated }, async (context) => {
+          const result = run({ expect: expectIn(context) });
+          await (name === refused ? assert.rejects(result, mixing) : result);
+        });
       },
     };
     const store = (): QuorateKeyv => new QuorateKeyv({ client, prefix: `suite-${version}/` });
@@ -38,10 +42,11 @@ for (const [version, Keyv] of [
     const open = (namespace: string): Keyv5 =>
       new Keyv({ store: new QuorateKeyv({ client, prefix: `keyv-${version}/` }), namespace });
 
-    it('clears one namespace, and not another whose name begins with it', async () => {
+    it('lists and clears one namespace, and not another whose name begins with it', async () => {
       const [short, long] = [open('users'), open('users/admins')];
       await short.set('ada', 1);
       await long.set('ada', 2);
+      assert.deepEqual(await Array.fromAsync(short.iterator!(undefined)), [['ada', 1]]);
       await short.clear();
       assert.equal(await short.get('ada'), undefined);
       assert.equal(await long.get('ada'), 2);
@@ -152,16 +157,58 @@ describe('the namespaces of Keyv 6', () => {
   });
 });
 
-test('warns if two namespaces share a store', (context) => {
-  const warn = context.mock.method(process, 'emitWarning', () => undefined);
-  for (const Keyv of [Keyv5, Keyv6 as unknown as typeof Keyv5]) {
-    warn.mock.resetCalls();
-    const store = new QuorateKeyv({ client });
-    new Keyv({ store, namespace: 'a' }).namespace = 'b';
-    assert.equal(warn.mock.callCount(), 0);
-    assert.equal(new Keyv({ store, namespace: 'c' }).namespace, 'c');
-    assert.match(String(warn.mock.calls[0]?.arguments[0]), /give each a QuorateKeyv of its own/);
-  }
+for (const [version, Keyv] of [
+  [5, Keyv5],
+  [6, Keyv6 as unknown as typeof Keyv5],
+] as const) {
+  test(`Keyv ${version}: a second namespace on one store is refused, and the first goes on`, async () => {
+    const store = new QuorateKeyv({ client, prefix: `second-${version}/` });
+    const first = new Keyv({ store, namespace: 'a' });
+    await first.set('ada', 1);
+    for (const namespace of ['b', 'b', 'c']) assert.throws(() => new Keyv({ store, namespace }), mixing);
+    assert.equal(await first.get('ada'), 1);
+    first.namespace = 'b';
+    assert.equal(await first.get('ada'), undefined);
+    first.namespace = 'a';
+    assert.equal(await first.get('ada'), 1);
+  });
+
+  test(`Keyv ${version}: two with one namespace share a store, and neither may change it`, async () => {
+    for (const options of [{}, { namespace: 'a' }]) {
+      const store = new QuorateKeyv({ client, prefix: `same-${version}/` });
+      const [one, other] = [new Keyv({ store, ...options }), new Keyv({ store, ...options })];
+      await one.set('ada', 1);
+      assert.equal(await other.get('ada'), 1);
+      assert.throws(() => new Keyv({ store, namespace: 'b' }), mixing);
+      assert.throws(() => (other.namespace = 'b'), mixing);
+      assert.equal(await one.get('ada'), 1);
+    }
+  });
+
+  test(`Keyv ${version}: a program's own listener does not count as a Keyv`, async () => {
+    const store = new QuorateKeyv({ client, prefix: `listener-${version}/`, namespace: 'own' }).on();
+    const keyv = new Keyv({ store });
+    keyv.namespace = 'a';
+    store.on();
+    assert.equal(await keyv.set('ada', 1), true);
+  });
+}
+
+test('a Keyv 6 without a namespace gets no entry of the one that had the store first', async () => {
+  const store = new QuorateKeyv({ client, prefix: 'unnamed/' });
+  await new Keyv6({ store, namespace: 'tokens' }).set('ada', 'secret');
+  const second = new Keyv6({ store });
+  await assert.rejects(second.get('ada'), mixing);
+  await assert.rejects(second.clear(), mixing);
+  assert.equal(await client.count({ prefix: 'unnamed/' }), 1);
+});
+
+test('a Keyv 6 cannot take the store of a Keyv 5', async () => {
+  const store = new QuorateKeyv({ client, prefix: 'versions/' });
+  const first = new Keyv5({ store });
+  await first.set('ada', 1);
+  assert.throws(() => new Keyv6({ store }), mixing);
+  assert.equal(await first.get('ada'), 1);
 });
 
 test('entries vanish from the cluster after their time to live', async () => {

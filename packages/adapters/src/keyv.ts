@@ -1,6 +1,7 @@
-import { OptionNames } from '@quorate/client/internal';
+import { OptionNames } from '@quorate/client';
 import { adapterNames, type AdapterOptions, adapterSpellings, KeySpace } from './key-space.ts';
 import { Keyv6Space } from './keyv-6-space.ts';
+import { KeyvUsers } from './keyv-users.ts';
 
 export type QuorateKeyvOptions = AdapterOptions & {
   /** Separates the entries of this store from those of others. Keyv 5 replaces it with its own namespace. */
@@ -22,25 +23,24 @@ type Entry = {
 /**
  * A storage adapter for Keyv 5 and 6: `new Keyv({ store: new QuorateKeyv({ client }) })`.
  *
- * Give each Keyv a store of its own, because a store has one namespace. Values can have 1.5 MiB, unless the cluster is
- * configured otherwise.
+ * A store has one namespace, so it refuses a second Keyv with another one. Values can have 1.5 MiB, unless the cluster
+ * is configured otherwise.
  */
 export class QuorateKeyv {
   /** Keyv 5 offers `iterator()` only for the databases that it knows, and this one has the API of etcd. */
   readonly opts = { dialect: 'etcd', url: '' };
   readonly #options: AdapterOptions;
   #namespace: string | undefined;
-  #space: KeySpace | Keyv6Space;
+  #opened: KeySpace | Keyv6Space;
   /** Once Keyv 6 has taken the store: the namespace that the store had then. */
   #ownNamespace: string | undefined;
-  /** How many have asked for events. Each Keyv does that once. */
-  #listeners = 0;
+  readonly #users = new KeyvUsers();
 
   constructor(options: QuorateKeyvOptions) {
     keyvOptions.check('QuorateKeyv', options, arguments[1]);
     this.#options = options;
     this.#namespace = options.namespace;
-    this.#space = this.#open();
+    this.#opened = this.#open();
   }
 
   /**
@@ -48,9 +48,11 @@ export class QuorateKeyv {
    * `hasMany`. Keyv 5 must not find these: it would not check the time of an entry, which the cluster removes late.
    */
   get capabilities(): undefined {
+    this.#users.askCapabilities(this.#ownNamespace === undefined);
     if (this.#ownNamespace !== undefined) return undefined;
     this.#ownNamespace = this.#namespace ?? '';
-    this.namespace = undefined;
+    this.#namespace = undefined;
+    this.#opened = this.#open();
     Object.assign(this, {
       has: async (key: string) => (await this.get(key)) !== undefined,
       hasMany: async (keys: readonly string[]) =>
@@ -64,17 +66,14 @@ export class QuorateKeyv {
   }
 
   set namespace(namespace: string | undefined) {
-    if (this.#listeners > 1 && namespace !== this.#namespace) {
-      const message = `every Keyv with this store now uses the namespace ${namespace}: give each a QuorateKeyv of its own`;
-      process.emitWarning(message, 'QuorateWarning');
-    }
+    this.#users.name(this.#namespace ?? '', namespace ?? '');
     this.#namespace = namespace;
-    this.#space = this.#open();
+    this.#opened = this.#open();
   }
 
   /** Part of Keyv's interface. This store has no events: calls reject with a `QuorateError`. */
   on(): this {
-    this.#listeners += 1;
+    this.#users.listen();
     return this;
   }
 
@@ -118,6 +117,11 @@ export class QuorateKeyv {
 
   async *iterator(): AsyncGenerator<[string, string], void> {
     yield* this.#space.texts();
+  }
+
+  get #space(): KeySpace | Keyv6Space {
+    this.#users.checkCall(this.#namespace ?? '');
+    return this.#opened;
   }
 
   #open(): KeySpace | Keyv6Space {

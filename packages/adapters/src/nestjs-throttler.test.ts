@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { QuorateError } from '@quorate/client';
 import { openTestCluster } from 'quorate/testing';
 import { QuorateThrottlerStorage, type ThrottlerRecord } from './nestjs-throttler.ts';
 
@@ -52,7 +51,7 @@ test('concurrent requests share one limit below the prefix, and a blocked one wr
   );
   assert.equal(records.filter(({ isBlocked }) => !isBlocked).length, 4);
   const stored = await cluster.client.values<object>('own/default/').get('ada');
-  assert.match(JSON.stringify(stored), /^{"hits":5,"endMs":\d+}$/);
+  assert.match(JSON.stringify(stored), /^{"hits":5,"endMs":\d+,"isBlocked":true}$/);
 });
 
 test('numbers may be text, and other text or the call of an old throttler is refused', async () => {
@@ -93,25 +92,22 @@ test('concurrent requests with different options get the answers of consecutive 
   await using cluster = await openTestCluster({ members: 1 });
   context.mock.method(Date, 'now', () => hourMs);
   const storage = new QuorateThrottlerStorage({ client: cluster.client });
-  // The store refuses a window or a block without an end.
   const requests = [
     [0, 5, 0],
     [Infinity, 5, 0],
     [hourMs, 5, 0],
-    [2 * hourMs, 1, Infinity],
+    [2 * hourMs, 1, 0],
     [2 * hourMs, 1, 3 * hourMs],
     [hourMs, 1, hourMs],
     [hourMs, 9, 0],
   ] as const;
   const answer = async (key: string, [ttlMs, limit, blockMs]: (typeof requests)[number]) =>
-    storage
-      .increment(key, ttlMs, limit, blockMs, 'default')
-      .catch((error: unknown) => (error as QuorateError).code);
+    storage.increment(key, ttlMs, limit, blockMs, 'default');
   const consecutive = [];
   for (const request of requests) consecutive.push(await answer('ada', request));
   assert.deepEqual(
-    consecutive.map((each) => (typeof each === 'string' ? each : each.totalHits)),
-    [1, 'invalid-argument', 1, 'invalid-argument', 2, 3, 3],
+    consecutive.map((each) => each.totalHits),
+    [1, 1, 2, 3, 3, 4, 4],
   );
   assert.deepEqual(await Promise.all(requests.map(async (request) => answer('bob', request))), consecutive);
   const counts = cluster.client.values<object>('throttler/default/');
@@ -126,4 +122,42 @@ test("a caller's backlog leaves room for the client's other calls", async () => 
   const flood = Array.from({ length: 100 }, async () => increment('ada'));
   await Promise.all([...flood, increment('bob'), client.values<number>('other/').update('key', () => 1)]);
   assert.equal((await increment('ada')).totalHits, 101);
+});
+
+test('a block outlasts the window, whatever the limits of the requests and however long it is', async (context) => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const storage = new QuorateThrottlerStorage({ client: cluster.client });
+  let nowMs = Date.now();
+  context.mock.method(Date, 'now', () => nowMs);
+  for (const [key, limits, blockMs] of [
+    ['lowered', [10, 10, 10, 1], 5 * hourMs],
+    ['fractional', [2.5, 2.5, 2.5], 5 * hourMs],
+    ['zero', [0], 5 * hourMs],
+    ['very long', [1, 1], Number.MAX_SAFE_INTEGER],
+    ['endless', [1, 1], Infinity],
+  ] as const) {
+    const isBlocked = async (limit: number) =>
+      (await storage.increment(key, hourMs, limit, blockMs, 'default')).isBlocked;
+    for (const [index, limit] of limits.entries())
+      assert.equal(await isBlocked(limit), index === limits.length - 1, key);
+    nowMs += 4 * hourMs;
+    assert.equal(await isBlocked(100), true, key);
+    nowMs += hourMs;
+    assert.equal(await isBlocked(100), blockMs > 5 * hourMs, key);
+  }
+});
+
+test('a count and a block that 1.1.0 stored keep their ends', async (context) => {
+  await using cluster = await openTestCluster({ members: 1 });
+  context.mock.method(Date, 'now', () => hourMs);
+  const storage = new QuorateThrottlerStorage({ client: cluster.client });
+  for (const [hits, isBlocked, hoursLeft] of [
+    [1, false, 2],
+    [2, true, 9],
+    [3, true, 2],
+  ] as const) {
+    await cluster.client.put('throttler/default/ada', JSON.stringify({ hits, endMs: 3 * hourMs }));
+    const record = await storage.increment('ada', 5 * hourMs, 2, 9 * hourMs, 'default');
+    assert.deepEqual([record.isBlocked, record.timeToBlockExpire], [isBlocked, hoursLeft * 3_600]);
+  }
 });

@@ -1,5 +1,4 @@
-import type { QuorateClient } from '@quorate/client';
-import { OptionNames } from '@quorate/client/internal';
+import { OptionNames, type QuorateClient } from '@quorate/client';
 import { KeyBatcher } from './key-batcher.ts';
 import { adapterNames, type AdapterOptions, adapterSpellings, KeySpace } from './key-space.ts';
 
@@ -11,11 +10,17 @@ export type ThrottlerRecord = {
   timeToBlockExpire: number;
 };
 
-/** `endMs` is the end of the window, or of the block if `hits` is above the limit. */
-type Count = { hits: number; endMs: number };
+/**
+ * `endMs` is the end of the block if there is one, and otherwise of the window. Releases before 2.0.0 neither write nor
+ * read `isBlocked`: for them, `hits` above the limit means a block.
+ */
+type Count = { hits: number; endMs: number; isBlocked?: boolean };
 
 /** The arguments of one `increment`. */
 type Hit = { name: string; key: string; ttlMs: number; limit: number; blockMs: number };
+
+/** About 63 years. A longer window or block is cut to this, because the store limits a key's TTL. */
+const durationMaxMs = 2e12;
 
 const storageOptions = new OptionNames<AdapterOptions>(adapterNames, { spellings: adapterSpellings });
 
@@ -57,9 +62,9 @@ export class QuorateThrottlerStorage {
     return this.#hits.add(JSON.stringify([name, key]), {
       name,
       key,
-      ttlMs: toNumber('ttl', ttlMs),
+      ttlMs: Math.min(toNumber('ttl', ttlMs), durationMaxMs),
       limit: toNumber('limit', limit),
-      blockMs: toNumber('blockDuration', blockMs),
+      blockMs: Math.min(toNumber('blockDuration', blockMs), durationMaxMs),
     });
   }
 
@@ -72,17 +77,15 @@ export class QuorateThrottlerStorage {
       const secondsUntil = (endMs: number): number => Math.ceil((endMs - nowMs) / 1_000);
       let count = stored;
       const records = requests.map(({ ttlMs, limit, blockMs }): ThrottlerRecord => {
-        const old = count && count.endMs > nowMs ? count : { hits: 0, endMs: nowMs + ttlMs };
+        const old: Count = count && count.endMs > nowMs ? count : { hits: 0, endMs: nowMs + ttlMs };
         const hits = old.hits + 1;
-        const endMs = old.hits === limit && blockMs > 0 ? nowMs + blockMs : old.endMs;
+        const wasBlocked = old.isBlocked ?? old.hits > limit;
+        const isBlocked = wasBlocked || hits > limit;
+        const beginsBlock = isBlocked && !wasBlocked && blockMs > 0;
+        const endMs = beginsBlock ? nowMs + blockMs : old.endMs;
+        if (beginsBlock || !isBlocked) count = { hits, endMs, isBlocked };
         const seconds = secondsUntil(endMs);
-        if (old.hits <= limit) count = { hits, endMs };
-        return {
-          totalHits: hits,
-          timeToExpire: seconds,
-          isBlocked: hits > limit,
-          timeToBlockExpire: seconds,
-        };
+        return { totalHits: hits, timeToExpire: seconds, isBlocked, timeToBlockExpire: seconds };
       });
       if (count && count !== stored)
         await counts.put(key, count, { ttlSeconds: secondsUntil(count.endMs) + 1 });

@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
-import { QuorateError } from '@quorate/client';
-import { OptionNames } from '@quorate/client/internal';
+import { OptionNames, QuorateError } from '@quorate/client';
 import type { RunCoordinator } from 'node-cron';
 import { adapterNames, type AdapterOptions, adapterSpellings, KeySpace } from './key-space.ts';
 import { checkPeerVersion } from './peer-version.ts';

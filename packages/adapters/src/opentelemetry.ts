@@ -1,6 +1,12 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { context, ROOT_CONTEXT, type Span, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
-import type { BackgroundMessage, EndpointMessage, RetryMessage, TracedCall } from '@quorate/client';
+import {
+  type BackgroundMessage,
+  type EndpointMessage,
+  noOptions,
+  type RetryMessage,
+  type TracedCall,
+} from '@quorate/client';
 
 const spans = new WeakMap<TracedCall, Span>();
 
@@ -22,6 +28,7 @@ const subscribers = Object.entries({
  * Returns a function that stops the tracing. The spans of calls that have not ended by then are dropped.
  */
 export function traceQuorate(): () => void {
+  noOptions.check('traceQuorate', arguments[0]);
   stop();
   for (const [name, subscriber] of subscribers) subscribe(name, subscriber);
   return stop;

@@ -43,6 +43,13 @@ async function subscribe(pubsub: QuoratePubSub, channels: string | string[]): Pr
   return inbox;
 }
 
+test('publish ignores the index and the array that map passes', async (context) => {
+  const pubsub = open(context);
+  const inbox = await subscribe(pubsub, 'mapped');
+  await Promise.all(['x', 'y'].map(pubsub.publish.bind(pubsub, 'mapped')));
+  assert.deepEqual(await inbox.until('mapped:y'), ['mapped:x', 'mapped:y']);
+});
+
 /** Resolves when all earlier messages have been delivered. */
 async function drain(pubsub: QuoratePubSub): Promise<void> {
   const inbox = await subscribe(pubsub, 'end');

@@ -1,5 +1,4 @@
-import { QuorateError } from '@quorate/client';
-import { OptionNames } from '@quorate/client/internal';
+import { noOptions, OptionNames, QuorateError } from '@quorate/client';
 import { adapterNames, type AdapterOptions, adapterSpellings } from './key-space.ts';
 import { callListener, isAfter, MessageChannel, type Position } from './message-channel.ts';
 
@@ -35,6 +34,7 @@ export class QuoratePubSub {
    * 16 MiB of messages would wait. After a rejection in an outage, the message may still arrive, and out of order.
    */
   async publish(channel: string, message: string): Promise<void> {
+    noOptions.check('publish', arguments[2], arguments[3]);
     this.#checkOpen();
     await this.#messages.enqueue([checkText('channel', channel), checkText('message', message)]);
   }

@@ -8,17 +8,7 @@ export type Reservation = Disposable & {
 
 type Keys = readonly (string | { readonly key: Uint8Array; readonly rangeEnd: Uint8Array })[];
 
-/** Makes each write an ordinary call. */
-const noReservation: Reservation = {
-  reached: async () => undefined,
-  write: (call) => call(),
-  [Symbol.dispose]: () => undefined,
-};
-
-/** Makes later writes to these keys and ranges wait. The clients of earlier releases keep no order. */
+/** Makes later writes to these keys and ranges wait. */
 export function reserve(client: QuorateClient, keys: Keys): Reservation {
-  const offered = Reflect.get(client, Symbol.for('quorate.reserve')) as
-    | ((keys: Keys) => Reservation)
-    | undefined;
-  return offered?.(keys) ?? noReservation;
+  return (Reflect.get(client, Symbol.for('quorate.reserve')) as (keys: Keys) => Reservation)(keys);
 }

@@ -18,8 +18,7 @@ type SharedLease = { readonly id: Promise<bigint>; keys: number };
  * Lets keys vanish after a while, without a lease for each: a lease takes about a kilobyte of memory at every member.
  * Keys that should vanish at nearly the same time share one.
  *
- * A key never vanishes early, and at most 1% of its TTL, or some seconds, too late. Before cluster version 4, the
- * time without a leader adds to that.
+ * A key never vanishes early, and at most 1% of its TTL, or some seconds, too late.
  */
 export class SharedLeases {
   readonly #client: QuorateClient;

@@ -1,4 +1,4 @@
-import { OptionNames } from '@quorate/client/internal';
+import { OptionNames } from '@quorate/client';
 import * as peer from 'socket.io-adapter';
 import type {
   Adapter,

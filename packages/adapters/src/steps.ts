@@ -1,5 +1,4 @@
-import { QuorateError } from '@quorate/client';
-import { withUnknownOutcome } from '@quorate/client/internal';
+import { QuorateError, withUnknownOutcome } from '@quorate/client';
 
 /** Awaits one write of a call that has several. */
 export type Step = <Result>(write: Promise<Result>) => Promise<Result>;

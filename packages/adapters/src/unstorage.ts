@@ -1,7 +1,6 @@
 import { nextTick } from 'node:process';
 import { isArrayBuffer, isUint8Array } from 'node:util/types';
-import { type QuorateClient, QuorateError } from '@quorate/client';
-import { OptionNames } from '@quorate/client/internal';
+import { isOptions, OptionNames, type QuorateClient, QuorateError } from '@quorate/client';
 import type { Driver, TransactionOptions, WatchCallback } from 'unstorage';
 import { adapterNames, type AdapterOptions, adapterSpellings, type Item, KeySpace } from './key-space.ts';
 import { positiveNumber } from './numeric-option.ts';
@@ -23,15 +22,17 @@ const itemOptions = new OptionNames<{ ttl?: number }>({ ttl: true }, advice);
  * unstorage can read them. They can have 1.5 MiB, unless the cluster is configured otherwise.
  */
 export function quorateDriver(options: QuorateDriverOptions): Driver<QuorateDriverOptions, QuorateClient> {
-  driverOptions.check('quorateDriver', options, arguments[1]);
+  // A framework may pass the whole settings of a mount, in which `driver` has chosen this function.
+  const own = isOptions(options) ? { ...options, driver: undefined } : options;
+  driverOptions.check('quorateDriver', own, arguments[1]);
   const { client, prefix = 'unstorage/' } = options;
   const space = new KeySpace(client, prefix);
-  const defaultTtlMs = toTtlMs(options.ttl);
+  const defaultTtlMs = toTtlMs(options.ttl ?? 0);
   const watches = new Set<AsyncDisposable>();
   const toItem = (name: string, value: unknown, call: TransactionOptions = {}): Item => {
     itemOptions.checkLeniently('setItem', call);
     const { ttl } = call;
-    return { name, value: toBytes(name, value), ttlMs: ttl === undefined ? defaultTtlMs : toTtlMs(ttl) };
+    return { name, value: toBytes(name, value), ttlMs: ttl === undefined ? defaultTtlMs : toTtlMs(ttl || 0) };
   };
   return {
     name: 'quorate',
@@ -136,7 +137,7 @@ function report(callback: WatchCallback, ...event: Parameters<WatchCallback>): v
 
 /** As in other drivers, 0 means no limit. */
 function toTtlMs(ttl: unknown): number | undefined {
-  return !ttl || ttl === '0' ? undefined : positiveNumber('ttl', ttl, 'seconds') * 1_000;
+  return ttl === 0 || ttl === '0' ? undefined : positiveNumber('ttl', ttl, 'seconds') * 1_000;
 }
 
 function toBytes(name: string, value: unknown): string | Uint8Array {

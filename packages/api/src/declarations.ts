@@ -1,4 +1,5 @@
-import type { MethodDescription } from '@quorate/protocol';
+import { isReadOnlyTransaction } from '@quorate/kv';
+import { type MethodDescription, TxnRequest } from '@quorate/protocol';
 import type { AuditEvent } from './audit/audit-event.ts';
 import { authMethods } from './auth/auth-methods.ts';
 import { fastWriteMethods } from './batch/fast-write-methods.ts';
@@ -11,6 +12,7 @@ import { electionMethods } from './concurrency/election-methods.ts';
 import { lockMethods } from './concurrency/lock-methods.ts';
 import { browseMethods } from './kv/browse-methods.ts';
 import { kvMethods } from './kv/kv-methods.ts';
+import { quotaMethods } from './kv/quota-methods.ts';
 import { leaseMethods } from './lease/lease-methods.ts';
 import { leaseListMethods } from './lease/lease-list-methods.ts';
 import { hashMethods } from './maintenance/hash-methods.ts';
@@ -26,6 +28,7 @@ import { watchMethods } from './watch/watch-methods.ts';
 export const declarations = [
   ...kvMethods,
   ...browseMethods,
+  ...quotaMethods,
   ...watchMethods,
   ...leaseMethods,
   ...leaseListMethods,
@@ -62,9 +65,15 @@ export type AuditedCalls = 'changes' | 'all';
 const readPaths: ReadonlySet<string> = new Set(
   declarations.filter(({ effect }) => effect === 'reads').map(({ rpc }) => rpc.path),
 );
+const transactionPaths: ReadonlySet<string> = new Set(
+  declarations.filter(({ rpc }) => rpc.request === TxnRequest).map(({ rpc }) => rpc.path),
+);
 /** The statuses with which an unauthorized call can end. */
 const refusals: ReadonlySet<string> = new Set(['permission-denied', 'unauthenticated', 'invalid-argument']);
 
-export function isAudited({ method, status }: AuditEvent, calls: AuditedCalls): boolean {
-  return calls === 'all' || !readPaths.has(method) || refusals.has(status);
+export function isAudited({ method, request, status }: AuditEvent, calls: AuditedCalls): boolean {
+  if (calls === 'all' || refusals.has(status)) return true;
+  if (request === null || !transactionPaths.has(method)) return !readPaths.has(method);
+  // A transaction that takes a turn goes through the log, but the turn changes no key.
+  return !isReadOnlyTransaction({ ...(request as TxnRequest), turn: undefined });
 }

@@ -47,6 +47,11 @@ export type Rules = {
   readonly corrupt: 'serves' | 'refuses';
   /** What a member does before it is ready for the first time. See `ReadyGate`. */
   readonly starting: 'serves' | 'serves-without-leader' | 'waits' | 'waits-also-in-elections';
+  /**
+   * What a member does while the cluster version is too low to serve. Only methods that describe the member, or that
+   * help to remove what prevents the raise, are served then.
+   */
+  readonly unraised: 'serves' | 'waits';
   /** The limit that a call counts against. `waiting` is for calls that end only when another client acts. */
   readonly pool: 'calls' | 'waiting' | 'streams';
   /**
@@ -70,6 +75,7 @@ export const readsData: Rules & { readonly pool: 'calls' } = {
   learner: 'refuses',
   corrupt: 'refuses',
   starting: 'waits',
+  unraised: 'waits',
   pool: 'calls',
   slowness: 'logged',
   metric: null,
@@ -89,5 +95,6 @@ export const describesMember: typeof readsData = {
   learner: 'serves',
   corrupt: 'serves',
   starting: 'serves',
+  unraised: 'serves',
   slowness: 'expected',
 };

@@ -1,7 +1,6 @@
-import type { Store } from '@quorate/kv';
-import { type ClusterTablesOwner, standingStaleReports } from '@quorate/kv/internal';
+import { type ClusterTablesOwner, standingStaleReports, type Store } from '@quorate/kv';
 import { AlarmType } from '@quorate/protocol';
-import { staleMessage } from '@quorate/protocol/internal/findings';
+import { staleMessage } from '@quorate/text/findings';
 
 /** Whether the alarm STALE is raised. */
 export function isStale(store: Pick<Store, 'alarms'>): boolean {

@@ -1,4 +1,4 @@
-// `@quorate/backup/internal/files`: snapshot files of Quorate and of etcd. It can change in any release.
+// `@quorate/backup/files`: snapshot files of Quorate and of etcd.
 export type { EtcdSummary } from './etcd/etcd-import.ts';
 export * from './snapshot-file/backup-file.ts';
 export * from './snapshot-file/etcd-backup.ts';

@@ -1,4 +1,4 @@
-// `@quorate/backup/internal/node`: real buckets and encryption. It can change in any release.
+// `@quorate/backup/node`: real buckets and encryption.
 export * from './node/disk-scratch.ts';
 export * from './node/key-file.ts';
 export * from './node/open-bucket.ts';

@@ -1,4 +1,4 @@
-// `@quorate/backup/internal/reader`: reads a continuous backup. It can change in any release.
+// `@quorate/backup/reader`: reads a continuous backup.
 export * from './reader/backup-reader.ts';
 export * from './reader/chain-reader.ts';
 export * from './reader/choose-span.ts';

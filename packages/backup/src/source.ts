@@ -1,4 +1,4 @@
-// `@quorate/backup/internal/source`: opens whatever can be restored. It can change in any release.
+// `@quorate/backup/source`: opens whatever can be restored.
 import type { FileSystem } from '@quorate/storage';
 import type { EtcdImport } from './etcd/etcd-import.ts';
 import type { BackupReader } from './reader/backup-reader.ts';

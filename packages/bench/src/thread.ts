@@ -1,6 +1,6 @@
 import { extname } from 'node:path';
 import type { Worker } from 'node:worker_threads';
-import { startWorker } from '@quorate/protocol/internal';
+import { startWorker } from '@quorate/protocol/runtime';
 
 /**
  * Starts a thread with a script of this package, named without its extension. The script has the type of this file:

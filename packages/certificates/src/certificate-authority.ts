@@ -7,7 +7,7 @@ import {
 } from 'node:crypto';
 import { isIP } from 'node:net';
 import { type GeneralName, id_kp_clientAuth, id_kp_serverAuth } from '@peculiar/asn1-x509';
-import { canonicalUrl } from '@quorate/protocol/internal';
+import { canonicalUrl } from '@quorate/text';
 import { CertificateError } from './certificate-error.ts';
 import { signRevocationList } from './revocation-list.ts';
 import { type Issuer, issuerOf, newIssuer, signAgain, signCertificate } from './signed-certificate.ts';

@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type TestContext } from 'node:test';
-import { savedForms } from '@quorate/protocol/testing';
+import { savedForms } from '@quorate/text/testing';
 import { validFor } from './valid-time.ts';
 import { CertificateDirectory } from './certificate-directory.ts';
 

@@ -9,7 +9,7 @@ import {
   parseCertificate,
   serialNumberOf,
 } from './certificate-authority.ts';
-import { certificateBlocks, pemBlocks, pemText } from '@quorate/protocol/internal';
+import { certificateBlocks, pemBlocks, pemText } from '@quorate/text';
 import { CertificateError } from './certificate-error.ts';
 import { always, casOf, newestOf, secretCaName } from './cluster-secret.ts';
 import { attempt, writeWhole } from './files.ts';

@@ -7,7 +7,7 @@ import {
   type KeyObject,
   randomBytes,
 } from 'node:crypto';
-import { decodeTextFile } from '@quorate/protocol/internal';
+import { decodeTextFile } from '@quorate/text';
 import { CertificateAuthority, selfSigned } from './certificate-authority.ts';
 import { CertificateError } from './certificate-error.ts';
 import type { ValidTime } from './valid-time.ts';
@@ -72,7 +72,11 @@ export type ClusterSecrets = readonly [ClusterSecret] | readonly [ClusterSecret,
 export function parseSecrets(content: Uint8Array, source: string): ClusterSecrets {
   const hint = 'Copy the file that "quorate secret create" has made. A password is not enough.';
   const secrets = new Map<string, ClusterSecret>();
-  for (const [index, line] of decodeTextFile(content).text.split('\n').entries()) {
+  const text = decodeTextFile(content, {
+    refuse: (problem) => new CertificateError(`${source} ${problem}`, { hint }),
+    allowsInvalidBytes: true,
+  });
+  for (const [index, line] of text.split('\n').entries()) {
     for (const word of line.replace(/#.*/, '').match(/\S+/g) ?? []) {
       const secret = ClusterSecret.parse(word);
       if (secret === null) {

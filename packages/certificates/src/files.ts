@@ -1,8 +1,8 @@
 import { link, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { getSystemErrorMessage } from 'node:util';
-import { openFile } from '@quorate/protocol/internal';
-import { isError } from '@quorate/protocol/internal/realms';
+import { openFile } from '@quorate/protocol/runtime';
+import { isError } from '@quorate/protocol/realms';
 import { CertificateError } from './certificate-error.ts';
 
 type WriteOptions = {

@@ -1,4 +1,4 @@
-import { isError } from '@quorate/protocol/internal/realms';
+import { isError } from '@quorate/protocol/realms';
 import { CertificateError } from './certificate-error.ts';
 import { derTags, type DerValue, derValues } from './der-values.ts';
 

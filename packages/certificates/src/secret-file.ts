@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';
-import { hasSecretText } from '@quorate/protocol/internal';
+import { hasSecretText } from '@quorate/text';
 import { CertificateError } from './certificate-error.ts';
 import { ClusterSecret, type ClusterSecrets, newestOf, parseSecrets } from './cluster-secret.ts';
 import { fileError, writeWhole } from './files.ts';

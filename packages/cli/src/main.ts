@@ -1,11 +1,11 @@
 import { join, sep } from 'node:path';
-import type { Program } from './command-line/context.ts';
-import { exitIfHung } from './command-line/force-exit.ts';
-import { ignoreHangupWithoutTerminal } from './command-line/hangup.ts';
-import { handleLostOutput } from './command-line/lost-output.ts';
-import { keepDebuggerClosed } from './command-line/node-options.ts';
-import { runQuorate } from './command-line/run.ts';
-import { hideSqliteWarning } from './command-line/sqlite-warning.ts';
+import type { Program } from './context.ts';
+import { exitIfHung } from './force-exit.ts';
+import { ignoreHangupWithoutTerminal } from './hangup.ts';
+import { handleLostOutput } from './lost-output.ts';
+import { keepDebuggerClosed } from './node-options.ts';
+import { runQuorate } from './run.ts';
+import { hideSqliteWarning } from './sqlite-warning.ts';
 
 keepDebuggerClosed();
 ignoreHangupWithoutTerminal();

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { isBytes } from '@quorate/protocol/internal/realms';
+import { isBytes } from '@quorate/protocol/realms';
 import { describeType, QuorateError } from './quorate-error.ts';
 
 /** A key or value as an argument. A string stands for its UTF-8 encoding. */

@@ -1,4 +1,4 @@
-import { isBytes } from '@quorate/protocol/internal/realms';
+import { isBytes } from '@quorate/protocol/realms';
 import { FastWriter } from './batching/fast-writer.ts';
 import { GetBatcher } from './batching/get-batcher.ts';
 import { putCall } from './batching/put-batch.ts';

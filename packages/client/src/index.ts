@@ -1,3 +1,4 @@
+// The package `quorate` exports only those of these names that packages/embedded/src/index.ts lists.
 export type { Alarm, AlarmName } from './administration/alarm.ts';
 export type { Authentication } from './administration/authentication.ts';
 export type { Bytes } from './bytes.ts';
@@ -35,10 +36,13 @@ export {
   missing,
 } from './keys/compare.ts';
 export type { BackupDiagnosis, MemberDiagnosis, PeerDiagnosis } from './administration/diagnosis.ts';
+export type { Defragmentation } from './administration/defragment.ts';
+export type { Quota, QuotaLimits, Quotas } from './administration/quotas.ts';
+export { withReserve } from './calls/reserve-option.ts';
 export type { KvHash } from './administration/kv-hash.ts';
 export type { PrefixUsage, Usage, UsageOptions, UsageSum } from './administration/usage.ts';
 export type { RevisionTimes } from './administration/revision-times.ts';
-export { parseEndpoint, parseEndpoints, type Endpoint } from './transport/endpoint.ts';
+export { parseEndpoint, parseEndpoints } from './transport/endpoint.ts';
 export type { KeyRange } from './keys/key-range.ts';
 export type { JobRules } from './jobs/job-definition.ts';
 export type { RunRecord, RunState } from './jobs/job-records.ts';
@@ -93,7 +97,7 @@ export type { Live, LiveState, LiveUpdate } from './values/live.ts';
 export type { TxListOptions, TxValuePutOptions, TxValues } from './values/tx-values.ts';
 export type { ValueEntry } from './values/value-entries.ts';
 export type { StandardSchema } from './values/schema.ts';
-export type { ValuesOptions } from './values/stored-output.ts';
+export type { ValuesOptions } from './values/values-options.ts';
 export type {
   UpdateOptions,
   ValueEvent,
@@ -103,3 +107,13 @@ export type {
   ValueWatch,
   ValueWatchOptions,
 } from './values/values.ts';
+export { grpcStatus } from '@quorate/grpc/client';
+export { SendQueue } from '@quorate/grpc/send-queue';
+export { readFittingPage } from '@quorate/protocol/pages';
+/** @internal The published types leave the symbol out, so they must leave out this export too. */
+export { ownershipCountsDowntime } from './client-options.ts';
+export { lateTimerMs, systemClock } from './clock.ts';
+export * from './options/option-names.ts';
+export { withUnknownOutcome } from './quorate-error.ts';
+export { attemptsPerTurn } from './transact/cluster-turn.ts';
+export { formatEndpoint } from './transport/endpoint.ts';

@@ -45,7 +45,7 @@ const clientMethods: Methods = {
   compact: [1], members: [], addMember: [[]], removeMember: [1n], updateMember: [1n, []], promoteMember: [1n],
   moveLeader: [endpoints, 1n], status: [endpoints], diagnose: [endpoints], release: [endpoints], alarms: [],
   clusterVersion: [], raiseClusterVersion: [], hashKv: [endpoints, 0], revisionTimes: [endpoints], usage: ['k'],
-  clearAlarm: [{}], snapshot: [], grantLease: [], createLease: [], renewLease: [1n], revokeLease: [1n],
+  defragment: [endpoints], clearAlarm: [{}], snapshot: [], grantLease: [], createLease: [], renewLease: [1n], revokeLease: [1n],
   leaseStatus: [1n], leases: [], lock: ['k', work], campaign: ['k', 'v'], leader: ['k'], observe: ['k'],
   namespace: ['a/'], values: ['a/', undefined], live: ['k'], liveMap: ['a/'],
   lead: ['k', work], register: ['k', 'v'], transact: [work],
@@ -66,6 +66,7 @@ function ownersOf(client: QuorateClient): readonly (readonly [object, Methods])[
       client.roles,
       { ...user, grantPermission: ['r', 'read', range], revokePermission: ['r', range], permissions: ['r'] },
     ],
+    [client.quotas, { set: ['a/', { maxKeys: 1 }], list: [], remove: ['a/'] }],
     [client.authentication, { enable: [], disable: [], status: [] }],
     [
       client.jobs,
@@ -125,16 +126,18 @@ const mistakes: Readonly<Record<string, readonly (readonly [object, string])[]>>
     [{ ttl: 60 }, 'mean ttlSeconds'], [{ EX: 60 }, 'mean ttlSeconds'], [{ ttlMs: 1 }, 'mean ttlSeconds'],
     [{ prevKv: true }, 'mean previous'], [{ WithPrevKV: true }, 'mean previous'], [{ lease_id: 1n }, 'mean lease'],
     [{ KEEPTTL: true }, 'mean keepLease'], [{ timeout: 1 }, 'mean timeoutMs'], [{ NX: true }, 'transaction'],
+    [{ ifRevison: 1 }, 'mean ifRevision'], [{ overwrite: false }, 'putIfMissing'],
   ],
   set: [[{ ttlSeconds: 60 }, 'Use put'], [{ EX: 60 }, 'Use put with ttlSeconds'], [{ lease: 1n }, 'Use put']],
   putMany: [[{ ttlSeconds: 60 }, 'createLease']],
   get: [[{ rev: 1 }, 'mean revision'], [{ serialisable: true }, 'mean serializable'], [{ recurse: true }, '{ prefix }']],
-  delete: [[{ prefix: true }, 'deleteRange']],
+  delete: [[{ prefix: true }, 'deleteRange'], [{ revision: 1 }, 'give ifRevision']],
+  deleteRange: [[{ dryRun: true }, 'use count'], [{ limit: 1 }, 'in batches'], [{ hled: 1 }, 'mean held']],
   range: [[{ sort: {} }, 'mean order'], [{ order: 'desc' }, 'one of ascending'], [{ minModRevision: 1 }, 'rangePage']],
   rangePage: [[{ order: 'descending' }, 'mean sort'], [{ sort: { target: 'key' } }, 'mean sort.by']],
   watch: [[{ revision: 1 }, 'mean startRevision'], [{ only: 'put' }, 'one of puts'], [{ prefix: true }, '{ prefix }']],
   grantLease: [[{ TTL: 5 }, 'mean ttlSeconds'], [{ ttlSeconds: 5, ID: 1n }, 'mean id']],
-  lock: [[{ ttl: 5 }, 'mean ttlSeconds'], [{ timeout: 5 }, 'mean waitMs'], [{ retryCount: 0 }, 'by waitMs']],
+  lock: [[{ ttl: 5 }, 'mean ttlSeconds'], [{ timeout: 5 }, 'by waitMs'], [{ retryCount: 0 }, 'by waitMs']],
   schedule: [[{ timezone: 'CET' }, 'mean timeZone'], [{ tz: 'CET' }, 'mean timeZone'], [{ runOnInit: true }, 'runNow']],
   addMember: [[{ isLearner: true }, 'mean learner']],
 };
@@ -175,6 +178,8 @@ test('the options of a client are checked, also those inside others', () => {
     [{ endpoints, user: { username: 'a', password: 'b' } }, /mean user.name/],
     [{ endpoints, retry: { maxRetries: 1 } }, /mean retry.retriesMax/],
     [{ endpoints, retry: 3 }, /retry must be an object/],
+    [{ endpoints, namespace: 'a/' }, /\.namespace\(prefix\)/],
+    [{ endpoints, tls: { skipVerification: 'false' } }, /must be true or false/],
     [{ endpoints, keepAlive: {} }, /mean keepalive/],
   ] as const) {
     assert.throws(() => Reflect.construct(QuorateClient, [options]), { code: 'invalid-argument', message });
@@ -231,10 +236,8 @@ test('a range is refused if a part of it would be lost', async () => {
 
 test('what correct programs pass is accepted in silence', async () => {
   const client = await closedClient();
-  const query = { prefix: 'a', limit: 1 };
   const call = { timeoutMs: 1, signal: undefined, ttl: undefined };
   const warnings = await warningsOf(async () => {
-    assert.equal(await refusalOf(client, 'range', query, query), null);
     assert.equal(await refusalOf(client, 'get', 'k', { ...call, keysOnly: true }), null);
     assert.equal(await refusalOf(client, 'count', range, { ...call, serializable: true }), null);
     assert.equal(await refusalOf(client, 'leader', 'k', { ...call, serializable: true }), null);
@@ -252,44 +255,92 @@ test('what correct programs pass is accepted in silence', async () => {
   assert.deepEqual(warnings, []);
 });
 
-test('an option in the wrong place is accepted if nothing is lost', async () => {
-  const client = await closedClient();
-  assert.equal(await refusalOf(client, 'putMany', [['k', 'v']], { ttlSeconds: 10, lease: 1n }), null);
-  assert.match(
-    (await refusalOf(client, 'putMany', [['k', 'v']], { ttlSeconds: 10, lease: 0n })) ?? '',
-    /createLease/,
-  );
-  assert.equal(await refusalOf(client, 'rangePage', { prefix: 'a', limit: 1 }, { limit: 1 }), null);
-  assert.match((await refusalOf(client, 'rangePage', { prefix: 'a', limit: 1 }, {})) ?? '', /next argument/);
+test('every method refuses an option that it does not have', async () => {
+  for (const [owner, methods] of ownersOf(await closedClient())) {
+    for (const [name, before] of Object.entries(methods)) {
+      if (before === null) continue;
+      assert.match(
+        (await refusalOf(owner, name, ...before, { colour: false })) ?? 'not refused',
+        /has no option colour|each argument/,
+        `${owner.constructor.name}.${name}`,
+      );
+    }
+  }
 });
 
-test('one object of options may serve several calls, which warn once of what they ignore', async () => {
+test('an option is refused where it has no effect, also if it has one elsewhere in the call', async () => {
   const client = await closedClient();
-  const shared = { signal: new AbortController().signal, timeoutMs: 1, ttlSeconds: 5 };
-  const names = [
-    'put',
-    'get',
-    'delete',
-    'count',
-    'leader',
-    'getMany',
-    'watch',
-    'grantLease',
-    'lock',
-    'schedule',
-  ];
-  const warnings = await warningsOf(async () => {
-    for (const name of [...names, ...names]) {
-      assert.equal(await refusalOf(client, name, ...(clientMethods[name] ?? []), shared), null);
-    }
-  });
-  assert.deepEqual(
-    warnings.map((warning) => warning.replace(/ ignores the option (\w+).*/, ' $1')),
-    [
-      ...['get', 'delete', 'count', 'getMany'].map((name) => `${name} ttlSeconds`),
-      ...['watch timeoutMs', 'watch ttlSeconds', 'lock timeoutMs', 'schedule signal', 'schedule timeoutMs'],
-    ],
+  const query = { prefix: 'a', limit: 1 };
+  const lease = Object.create(Lease.prototype) as Lease;
+  // biome-ignore format: a table
+  const cases = [
+    ['putMany', [[['k', 'v']], { ttlSeconds: 10, lease: 1n }], /createLease/],
+    ['rangePage', [query, { limit: 1 }], /next argument/],
+    ['range', [query, query], /next argument/],
+    ['get', ['k', { ttlSeconds: 5 }], /^get has no option ttlSeconds/],
+    ['get', ['k', { countOnly: true }], /Use count/],
+    ['watch', ['k', { timeoutMs: 5 }], /end it by a signal/],
+    ['lock', ['k', { timeoutMs: 5 }], /by waitMs/],
+    ['campaign', ['k', 'v', { timeoutMs: 5 }], /by waitMs/],
+    ['lock', ['k', { lease, waitMs: 5, timeoutMs: 5 }], /timeoutMs has no effect with lease/],
+    ['lock', ['k', { lease, ttlSeconds: 5 }], /ttlSeconds has no effect with lease/],
+    ['tryLock', ['k', { lease, ttlSeconds: 5 }], /ttlSeconds has no effect with lease/],
+    ['putMany', [[['k', 'v']], { chunked: 1 }], /must be true or false/],
+  ] as const;
+  for (const [name, values, message] of cases)
+    assert.match((await refusalOf(client, name, ...values)) ?? '', message);
+  assert.equal(await refusalOf(client, 'lock', 'k', { waitMs: 5, timeoutMs: 5 }), null);
+});
+
+test('a guard that is present must be valid, and a call that lacks the guard refuses it', async () => {
+  const client = await closedClient();
+  const ofOneKey = ['put', 'set', 'increment', 'expire', 'delete', 'remove'];
+  const writes = [...ofOneKey, 'putIfMissing', 'putMany', 'deleteRange', 'transact'];
+  const refusal = async (name: string, options: object): Promise<string> =>
+    (await refusalOf(client, name, ...(clientMethods[name] ?? []), options)) ?? 'accepted';
+  for (const wrong of [undefined, null, false, Number.NaN, '', '12', 12n, -1, {}, operation.get('k')]) {
+    for (const name of ofOneKey)
+      assert.match(await refusal(name, { ifRevision: wrong }), /ifRevision must be an integer.*\?\? 0/);
+    for (const name of writes) assert.match(await refusal(name, { held: wrong }), /held must be the `held`/);
+    assert.match((await refusalOf(client.transaction(), 'commit', { held: wrong })) ?? '', /held must be/);
+  }
+  for (const wrong of [undefined, false, operation.get('k')]) {
+    assert.match((await refusalOf(client.transaction(), 'if', wrong)) ?? '', /must be a condition/);
+    const nested = await refusalOf(operation, 'transaction', { conditions: [wrong] });
+    assert.match(nested ?? '', /must be a condition/);
+  }
+  assert.match((await refusalOf(client.transaction(), 'then', exists('k'))) ?? '', /must be an operation/);
+  assert.match(
+    (await refusalOf({ compare }, 'compare', 'k', 'lease', '=', undefined)) ?? '',
+    /id of a lease/,
   );
+  for (const name of writes) assert.equal(await refusal(name, { held: exists('k') }), 'accepted');
+  for (const name of ofOneKey) assert.equal(await refusal(name, { ifRevision: 0 }), 'accepted');
+  for (const name of ['putIfMissing', 'putMany', 'deleteRange', 'transact', 'register'])
+    assert.match(await refusal(name, { ifRevision: 1 }), /has no option ifRevision/);
+  for (const name of ['put', 'increment', 'delete', 'deleteRange']) {
+    const before = clientMethods[name] ?? [];
+    for (const ifRevision of [1, undefined])
+      assert.match((await refusalOf(operation, name, ...before, { ifRevision })) ?? '', /if\(compare/);
+    for (const held of [exists('k'), undefined])
+      assert.match((await refusalOf(operation, name, ...before, { held })) ?? '', /Give it to commit/);
+  }
+});
+
+test('deletions and permissions refuse a `to` without a value, and reads do not', async () => {
+  const client = await closedClient();
+  const refusalsOf = (keys: object): Promise<(string | null)[]> =>
+    Promise.all([
+      refusalOf(client, 'deleteRange', keys),
+      refusalOf(operation, 'deleteRange', keys),
+      refusalOf(client.roles, 'grantPermission', 'r', 'read', keys),
+      refusalOf(client.roles, 'revokePermission', 'r', keys),
+    ]);
+  for (const to of [undefined, null])
+    for (const refusal of await refusalsOf({ from: 'a', to })) assert.match(refusal ?? '', /leave `to` out/);
+  for (const refusal of await refusalsOf({ from: 'a', before: 'b' })) assert.match(refusal ?? '', /mean to/);
+  assert.deepEqual(await refusalsOf({ from: 'a' }), [null, null, null, null]);
+  assert.equal(await refusalOf(client, 'count', { from: 'a', to: undefined }), null);
 });
 
 test('close warns of a callback, and closes', async () => {

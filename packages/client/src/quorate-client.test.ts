@@ -78,6 +78,26 @@ test('a range is read in pages, in either order, up to a limit', async (context)
   assert.deepEqual(await read({ limit: 0 }), []);
 });
 
+test('automatic pages grow, up to the size that has fitted after a refusal', async (context) => {
+  const entries = Array.from({ length: 2_600 }, (_, index) => [`k${index}`, 'x'.repeat(100)] as const);
+  const requestsWith = async (options: Partial<QuorateClientOptions>): Promise<number> => {
+    const { client, member } = await start(context, options);
+    await client.putMany(entries, { chunked: true });
+    member.calls.length = 0;
+    assert.equal(
+      (await Array.fromAsync(client.range({ prefix: 'k' }, { pageSize: 'auto' }))).length,
+      entries.length,
+    );
+    return member.calls.length;
+  };
+  assert.equal(await requestsWith({}), 3, 'pages of 500, 2,000 and the rest');
+  assert.equal(
+    await requestsWith({ responseMaxBytes: 200_000 }),
+    5,
+    '500, a refused 2,000, and three of 1,000',
+  );
+});
+
 test('a range is a snapshot: later pages do not show writes that came after the first page', async (context) => {
   const { client } = await start(context);
   await client.putMany([

@@ -1,4 +1,5 @@
 import { Authentication } from './administration/authentication.ts';
+import { Quotas } from './administration/quotas.ts';
 import { Roles } from './administration/roles.ts';
 import { Users } from './administration/users.ts';
 import { Leadership } from './coordination/election.ts';
@@ -34,6 +35,7 @@ export function publishCalls(client: ClientClass): void {
   traceMethods(Lock, 'lock.');
   traceMethods(Leadership, 'leadership.');
   traceMethods(Jobs, 'jobs.');
+  traceMethods(Quotas, 'quotas.');
   traceMethods(Users, 'users.');
   traceMethods(Roles, 'roles.');
   traceMethods(Authentication, 'authentication.');

@@ -1,14 +1,27 @@
 import { render } from 'preact';
-import { Api } from './api/api.ts';
 import { Connection } from './api/connection.ts';
+import { forgetRights } from './api/rights.ts';
 import { Session } from './api/session.ts';
+import { setViewer } from './navigation/location.ts';
 import { Shell } from './shell/shell.tsx';
 import { Theme } from './shell/theme.ts';
 
 const session = new Session(sessionStorage);
 // The page may be served under another path by a proxy, with the API beside it.
 const connection = new Connection(new URL('../', document.baseURI));
-const api = new Api(connection, session);
+const theme = new Theme(localStorage);
+
+/** Draws the console from nothing, now and after each logout or change of user, so that no component keeps any state. */
+function start(root: HTMLElement): void {
+  render(null, root);
+  forgetRights(session.user);
+  setViewer(session.user);
+  session.ended.addEventListener('abort', () => start(root));
+  render(<Shell connection={connection} session={session} theme={theme} />, root);
+}
+
+// "Back" can revive a page whose user has since logged out in this tab.
+addEventListener('pageshow', ({ persisted }) => persisted && location.reload());
 const root = document.getElementById('console');
 if (root === null) throw new Error('index.html has no element for the console');
-render(<Shell api={api} connection={connection} session={session} theme={new Theme(localStorage)} />, root);
+start(root);

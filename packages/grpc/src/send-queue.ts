@@ -1,4 +1,4 @@
-/** `@quorate/grpc/internal/send-queue`: decides when the requests of this process's clients leave. It can change in any release. */
+/** `@quorate/grpc/send-queue`: decides when the requests of this process's clients leave. */
 import { AsyncResource } from 'node:async_hooks';
 import { performance } from 'node:perf_hooks';
 import { nextTick } from 'node:process';

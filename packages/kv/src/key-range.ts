@@ -47,6 +47,13 @@ export function keysAfter(key: Key | null): KeyRange {
   return { start: key === null ? '' : `${key}\0`, end: null };
 }
 
+/** The first key after all that begin with a prefix, or null if there is none. */
+export function afterPrefix(prefix: Key): Key | null {
+  let at = prefix.length - 1;
+  while (prefix[at] === '\xff') at -= 1;
+  return at === -1 ? null : prefix.slice(0, at) + String.fromCharCode(prefix.charCodeAt(at) + 1);
+}
+
 /** The order in which a walk visits keys: 1 is ascending, and -1 descending. */
 export type Direction = 1 | -1;
 

@@ -5,6 +5,7 @@ import { TermTable } from './cluster/term-table.ts';
 import { VersionTable } from './cluster/version-table.ts';
 import type { MetadataChanges } from './engine/changed-metadata.ts';
 import type { Fact } from './engine/engine.ts';
+import { QuotaTable } from './mvcc/quota-table.ts';
 import { SessionTable } from './sessions/session-table.ts';
 import { TimeTable } from './time/time-table.ts';
 
@@ -17,6 +18,7 @@ export class MetadataTables {
   readonly versions = new VersionTable();
   readonly times = new TimeTable();
   readonly terms = new TermTable();
+  readonly quotas = new QuotaTable();
 
   /** Replaces the content of all tables. `members` and `sessions` become new objects. */
   restore(facts: readonly Fact[]): void {
@@ -24,6 +26,7 @@ export class MetadataTables {
     this.sessions = new SessionTable();
     for (const table of [this.members, this.alarms, this.versions, this.sessions, this.times, this.terms])
       table.restore(facts);
+    this.quotas.restore(facts);
     // While a snapshot is installed, the present users and permissions stay in force.
     if (facts.length > 0) this.auth.restore(facts);
   }
@@ -38,6 +41,7 @@ export class MetadataTables {
       this.versions,
       this.times,
       this.terms,
+      this.quotas,
     ];
     return tables.map((table) => table.takeMetadata());
   }

@@ -17,6 +17,9 @@
  * - `lease-ttl-too-large`: the time to live of a lease is too long.
  * - `installing`: the store is installing a snapshot, or an installation has failed.
  * - `no-space`: the quota of a member is used up, and the request needs more space.
+ * - `quota-exceeded`: the write would take a prefix beyond its quota. The error is a `QuotaExceeded`.
+ * - `invalid-quota`: the prefix is empty or too long, or the limits are missing or no safe integers.
+ * - `too-many-quotas`: the cluster has as many quotas as it can.
  * - `answer-too-large`: the answer needs more memory than a request may use.
  * - `reads-too-much`: the command would keep every member busy for too long.
  * - `answer-lost`: the request was executed, but its answer needs too much memory.
@@ -58,6 +61,9 @@ const messages = {
   'lease-ttl-too-large': 'the time to live is too long',
   installing: 'the member is taking over a snapshot',
   'no-space': 'the space quota of a member is used up: delete keys and compact, or raise the quota',
+  'quota-exceeded': 'the write would take a prefix beyond its quota',
+  'invalid-quota': 'a quota needs a prefix of 1 to 256 bytes, and a limit of bytes or keys',
+  'too-many-quotas': 'the cluster has as many quotas as it can: remove some',
   'answer-too-large': 'the answer is too large: ask for less with a limit, or for keys only',
   'reads-too-much': 'the transaction compares or reads too many keys: use shorter ranges',
   'answer-lost': 'the request has been executed, but its answer is too large to be given',
@@ -112,5 +118,16 @@ export class StoreError extends Error {
     // The index is not part of the replicated state. It is non-enumerable, so that comparisons of answers ignore it.
     if (operationIndex !== undefined)
       Object.defineProperty(this, 'operationIndex', { value: operationIndex });
+  }
+}
+
+/** The refusal `quota-exceeded`. */
+export class QuotaExceeded extends StoreError {
+  /** The prefix of the quota, with one character for each byte. */
+  readonly prefix: string;
+
+  constructor(prefix: string) {
+    super('quota-exceeded');
+    this.prefix = prefix;
   }
 }

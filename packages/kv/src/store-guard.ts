@@ -1,4 +1,4 @@
-import { isError } from '@quorate/protocol/internal/realms';
+import { isError } from '@quorate/protocol/realms';
 import { EngineError } from './engine/engine-error.ts';
 import { StoreError } from './store-error.ts';
 

@@ -13,6 +13,7 @@ import {
   type HistoryStep,
   histories,
   HistoryRun,
+  quotaHistories,
   type Reopen,
   storeOptions,
 } from './testing/history.ts';
@@ -35,6 +36,15 @@ test('a store on the memory engine behaves like the model', async () => {
   );
 });
 
+test('quotas and the reserve behave like those of the model', async () => {
+  await fc.assert(
+    fc.asyncProperty(quotaHistories, storeOptions, async (history, options) => {
+      await new HistoryRun(memory(), options).run(history);
+    }),
+    { numRuns: runs },
+  );
+});
+
 test('permissions behave like those of the model', async () => {
   await fc.assert(
     fc.asyncProperty(guardedHistories, storeOptions, async (history, options) => {
@@ -51,9 +61,10 @@ for (const [name, open] of [
 ] as const) {
   test(`a store on the ${name} engine behaves like the model, and has the same digest as one in memory`, async () => {
     await fc.assert(
-      fc.asyncProperty(histories, storeOptions, async (history, options) => {
+      fc.asyncProperty(fc.oneof(histories, quotaHistories), storeOptions, async (history, options) => {
+        const inMemory = new HistoryRun(memory(), { countStepKeys: options.countStepKeys ?? 1 });
         const digest = await inDirectory(open, history, options);
-        assert.equal(digest, await new HistoryRun(memory(), {}).run(history.filter(isCommand)));
+        assert.equal(digest, await inMemory.run(history.filter(isCommand)));
       }),
       { numRuns: Math.ceil(runs / 10) },
     );

@@ -1,4 +1,5 @@
 import { type CheckpointOptions, defaultCheckpointOptions } from './index-checkpoint/index-checkpointer.ts';
+import { countStepKeys } from './mvcc/quota-table.ts';
 import { defaultSliceKeys } from './mvcc/versioned-map.ts';
 import type { WatchOptions } from './watch/watch-hub.ts';
 
@@ -14,6 +15,11 @@ export type StoreOptions = {
   readonly commitMaxBytes?: number;
   /** The most keys that one call of `applySlice` visits to delete them. Default 2,048. */
   readonly deletionSliceKeys?: number;
+  /**
+   * The live keys that one command adds to the first count of a quota. Default 512, which is frozen with the cluster
+   * version. Only tests change it, for all stores that apply the same log.
+   */
+  readonly countStepKeys?: number;
   /** The memory for the answers of running reads. The largest answer may take four fifths of it. Default 320 MiB. */
   readonly readsMaxBytes?: number;
   /** The memory for the cache of records that long range reads have returned. Default 64 MiB. */
@@ -27,6 +33,7 @@ export const defaultStoreOptions: Required<StoreOptions> = {
   commitMaxEntries: 1024,
   commitMaxBytes: 1024 * 1024,
   deletionSliceKeys: defaultSliceKeys,
+  countStepKeys,
   readsMaxBytes: 320 * 1024 * 1024,
   listCacheMaxBytes: 64 * 1024 * 1024,
   checkpoint: defaultCheckpointOptions,

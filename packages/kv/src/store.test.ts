@@ -52,6 +52,10 @@ class WatchedEngine implements Engine {
     return this.#inner.read(position);
   }
 
+  valueBytes(position: number): number | null {
+    return this.#inner.valueBytes(position);
+  }
+
   readFrom(position: number, maxRecords: number): readonly PositionedRecord[] {
     return this.#inner.readFrom(position, maxRecords);
   }

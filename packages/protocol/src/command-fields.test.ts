@@ -53,7 +53,7 @@ test('no field is newer than the field of the command that contains it', () => {
     return [...fieldsWithin(typeName.slice(1))].filter((field) => (listed.get(field) ?? 0) > version);
   });
   const lookedFor =
-    /\.(IncrementRequest\.\w+|PutWithTtlRequest\.\w+|request_increment|request_put_with_ttl|for_keys|has_default_retention|history_start|HistoryStart\.\w+|predecessors|Predecessors\.\w+|Compare\.count|turn|Turn\.\w+)$/;
+    /\.(IncrementRequest\.\w+|PutWithTtlRequest\.\w+|request_increment|request_put_with_ttl|for_keys|has_default_retention|history_start|HistoryStart\.\w+|predecessors|Predecessors\.\w+|Compare\.count|reserve_level|turn|Turn\.\w+)$/;
   assert.deepEqual(
     newer.filter((field) => !lookedFor.test(field)),
     [],

@@ -99,6 +99,7 @@ const commandTable: { readonly [Each in Kind]: Row<Extract<CommandBody, { $case:
   markTimes: upkeep,
   startTerm: upkeep,
   reportStale: upkeep,
+  quotaChange: { needs: { ...upload, wallTime: true }, effects: noEffects },
 };
 
 export function needsOf({ $case }: Pick<CommandBody, '$case'>): CommandNeeds {

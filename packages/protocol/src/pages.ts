@@ -1,5 +1,5 @@
-// `@quorate/protocol/internal/pages`: what all loops over pages share. It can change in any release.
-import { codeOf } from './realms.ts';
+// `@quorate/protocol/pages`: what all loops over pages share.
+import { codeOf } from './runtime/realms.ts';
 
 /** A page, and the limit with which it was read. A loop goes on with that limit, so that it is not refused again. */
 export type FittingPage<Page> = { readonly page: Page; readonly limit: number };

@@ -6,33 +6,15 @@ export { formatMemberId, noIndex, toLogIndex, toMemberId, toTerm } from './ident
 export type { LogIndex, MemberId, MonotonicMs, Term } from './identifiers.ts';
 export type { Input, LogRead } from './input.ts';
 export { checkState, checkTransition } from './invariants.ts';
-export type {
-  AppendRequest,
-  AppendResponse,
-  ForwardedProposals,
-  ForwardedRead,
-  ForwardedReadRefused,
-  ForwardedReadResponse,
-  HeartbeatRequest,
-  HeartbeatResponse,
-  Message,
-  PreVoteRequest,
-  PreVoteResponse,
-  Proposal,
-  ProposalsRefused,
-  RefusalReason,
-  SnapshotRequest,
-  SnapshotResponse,
-  TimeoutNow,
-  VoteRequest,
-  VoteResponse,
-} from './message.ts';
+export type { AppendResponse, Message, Proposal, RefusalReason, TimeoutNow } from './message.ts';
 export type { RaftOptions, ReplicationOptions } from './options.ts';
-export type { Output, Persist, RaftEvent, ReadReady, Refusal, Role } from './output.ts';
+export type { Output, Persist, RaftEvent, Refusal, Role } from './output.ts';
 export { defaultRaftOptions, productionRaftOptions, replicationPreset } from './presets.ts';
-export type { ConsensusSettings, ReplicationPresetName, RequiredRaftOptions } from './presets.ts';
+export type { ReplicationPresetName } from './presets.ts';
 export type { LoggedConfiguration, RestoredState, TermRun } from './restored-state.ts';
 export { isJoint, isQuorum, isVoter, membersOf, votersOf } from './quorum.ts';
 export { cloneState } from './state.ts';
 export type { State } from './state.ts';
-export type { PeerStatus, RaftStatus } from './status.ts';
+export type { RaftStatus } from './status.ts';
+export { withFirstCommand } from './options.ts';
+export { lastTerm } from './log.ts';

@@ -1,4 +1,4 @@
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { messageOf } from '@quorate/protocol/realms';
 
 type Cleanup = () => void | Promise<void>;
 

@@ -21,7 +21,6 @@ export type MemberOptions = MemberDataOptions &
     | 'starting'
     | 'corruptionCheckIntervalMs'
     | 'limits'
-    | 'membership'
     | 'health'
     | 'backup'
     | 'retention'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isOwnershipLease, ownershipLeaseId } from '@quorate/protocol/internal';
+import { isOwnershipLease, ownershipLeaseId } from '@quorate/protocol';
 import { idAfter } from './random-id.ts';
 
 test('ids of leases rise from a random start, and begin anew before they would be negative as signed numbers', () => {

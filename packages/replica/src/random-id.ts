@@ -1,4 +1,4 @@
-import { skipOwnershipLeases } from '@quorate/protocol/internal';
+import { skipOwnershipLeases } from '@quorate/protocol';
 import type { Random } from './ports.ts';
 
 /** A new id for a lease, a client session or a timeline. It is positive as a signed number, because clients print and parse it. */

@@ -1,4 +1,4 @@
-import { carryAdvice, type Wording } from '@quorate/protocol/internal';
+import { carryAdvice, type Wording } from '@quorate/text';
 
 /**
  * Why a member could not answer.

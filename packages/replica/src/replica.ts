@@ -1,6 +1,5 @@
 import type { CommandBody, CommandResponse, Store } from '@quorate/kv';
-import { assert, type MemberId, type RaftCore, toLogIndex } from '@quorate/raft';
-import { withFirstCommand } from '@quorate/raft/internal';
+import { type MemberId, type RaftCore, toLogIndex, withFirstCommand } from '@quorate/raft';
 import type { DataDirectory } from '@quorate/storage';
 import { sourcesOf } from './sources-of.ts';
 import type { Call } from './call.ts';
@@ -18,7 +17,9 @@ import { refuseRolledBack, RollbackGuard } from './identity/rollback-guard.ts';
 import { Alarms } from './integrity/alarms.ts';
 import { CorruptionCheck } from './integrity/corruption-check.ts';
 import { LargestPrefixes } from './integrity/largest-prefixes.ts';
+import { QuotaCount } from './integrity/quota-count.ts';
 import { QuotaCompaction } from './integrity/quota-compaction.ts';
+import type { ReserveUse } from './integrity/reserve.ts';
 import { StaleAlarm } from './integrity/stale-alarm.ts';
 import { StateRepair } from './integrity/state-repair.ts';
 import { WallTimeGate } from './leases/wall-time-gate.ts';
@@ -45,7 +46,6 @@ import { SessionService } from './sessions/session-service.ts';
 import type { CheckChain } from './shipper/chain-check.ts';
 import { Shipper } from './shipper/shipper.ts';
 import { Snapshots } from './snapshot/snapshots.ts';
-import { RevisionNotes } from './time/legacy/revision-notes.ts';
 import { Timestamps } from './time/timestamps.ts';
 import { ClusterClock } from './time/cluster-clock.ts';
 import { ExpiryClock } from './time/clock-policies.ts';
@@ -82,9 +82,9 @@ export class Replica {
   readonly #membership: Membership;
   readonly #leadership: Leadership;
   readonly #shipper: Shipper | null;
-  readonly #notes: RevisionNotes;
   readonly #snapshots: Snapshots;
   readonly #logTimes: LogTimes;
+  readonly #alarms: Alarms;
   readonly #staleAlarm: StaleAlarm;
   readonly #transactionTurns: TransactionTurns;
   readonly #reports = new Reports();
@@ -108,14 +108,13 @@ export class Replica {
     );
     const shared: ReplicaOptions = { ...options, connect: (events) => transport.connect(events) };
     try {
-      refuseRolledBack(options.data?.directory);
+      refuseRolledBack(options.data.directory);
       await history.readLog();
       const raft = withFirstCommand(options.raft, (term, index) => history.lineage.firstCommand(term, index));
       const core = await restoreCore({ ...shared, raft });
       history.restored(core);
       durabilityLog = await openDurabilityLog(shared);
-      if (options.data !== undefined)
-        renewalFile = (await options.openRenewalFile?.(options.data.directory.stateDirectory)) ?? null;
+      renewalFile = (await options.openRenewalFile?.(options.data.directory.stateDirectory)) ?? null;
       replica = new Replica(shared, core, durabilityLog, history, renewalFile);
       replica.#start();
       return replica;
@@ -124,7 +123,7 @@ export class Replica {
       if (replica === null) renewalFile?.close();
       if (replica === null) await durabilityLog?.close();
       else await replica.#driver.close();
-      await (options.data?.abandon(error) ?? closeParts(options));
+      await options.data.abandon(error);
       throw error;
     }
   }
@@ -166,7 +165,7 @@ export class Replica {
     this.leases = new LeaseService(driver, expiryClock, ownership);
     this.sessions = new SessionService(driver);
     this.fastWrites = new FastWrites(driver, durabilityLog);
-    this.clusterVersion = new ClusterVersion(driver, (durabilityLog?.recovered.length ?? 0) > 0, staleAlarm);
+    this.clusterVersion = new ClusterVersion(driver);
     this.#timeline = history;
     this.#timelineGuard = new TimelineGuard(driver, history, staleAlarm);
     driver.add(this.#timelineGuard);
@@ -174,7 +173,10 @@ export class Replica {
     this.health = addHealth(driver);
     driver.add(snapshots);
     driver.add(this.#leadership);
-    this.largestPrefixes = addIntegrity(driver, new StateRepair(driver, snapshots, this.#leadership));
+    [this.largestPrefixes, this.#alarms] = addIntegrity(
+      driver,
+      new StateRepair(driver, snapshots, this.#leadership),
+    );
     driver.add(this.#membership);
     driver.add(wallClock);
     driver.add(expiryClock);
@@ -187,12 +189,9 @@ export class Replica {
     driver.add(this.fastWrites);
     driver.add(new ForwardedWrites(driver));
     driver.add(this.#reports);
-    this.#notes = new RevisionNotes(driver, wallClock, timestamps);
-    driver.add(this.#notes);
-    const revisionTimes = new RevisionTimes(driver, timestamps, this.#notes);
-    this.revisionTimes = revisionTimes;
+    this.revisionTimes = new RevisionTimes(driver, timestamps);
     if (options.retention !== undefined)
-      driver.add(new HistoryRetention(driver, wallClock, revisionTimes, options.retention));
+      driver.add(new HistoryRetention(driver, wallClock, options.retention));
     driver.add(this.clusterVersion);
     driver.add(new PredecessorGate(driver));
     this.#transactionTurns = new TransactionTurns(driver.clock);
@@ -222,9 +221,7 @@ export class Replica {
 
   /** The member's data directory, which is open while the member runs. */
   get directory(): DataDirectory {
-    const { data } = this.#driver.options;
-    assert(data !== undefined, 'the replica was opened without a data directory: use openMember');
-    return data.directory;
+    return this.#driver.options.data.directory;
   }
 
   /** See `Driver.propose`. */
@@ -250,11 +247,6 @@ export class Replica {
   /** See `Leadership.handOver`. */
   async handOver(call: Call): Promise<void> {
     return this.#leadership.handOver(call);
-  }
-
-  /** @deprecated Use `changeMembership` and `nameOf`. */
-  get membership(): Pick<Membership, 'change' | 'successor' | 'removal' | 'nameOf'> {
-    return this.#membership;
   }
 
   /**
@@ -311,7 +303,7 @@ export class Replica {
    * recovered.
    */
   get restoredFrom(): readonly bigint[] | null {
-    return sourcesOf(this.#driver.options.data?.directory.identity);
+    return sourcesOf(this.#driver.options.data.directory.identity);
   }
 
   /** Whether an alarm CORRUPT concerns this member, or the alarm STALE is raised. It then serves no data. */
@@ -322,6 +314,11 @@ export class Replica {
   /** The space that the state machine may use, in bytes. */
   get spaceQuotaBytes(): number {
     return this.#driver.options.limits.spaceQuotaBytes;
+  }
+
+  /** Null if the member has no reserve for a full store. */
+  reserveUse(): ReserveUse | null {
+    return this.#alarms.reserveUse();
   }
 
   /** Null if the member has no continuous backup. */
@@ -347,12 +344,11 @@ export class Replica {
 
   async #close(): Promise<void> {
     if (this.#shipper !== null) await this.#shipper.drain();
-    this.#notes.flush();
     const compaction = this.#driver.isStopped ? null : this.#snapshots.compactOverdue();
     if (compaction !== null) await compaction;
     await this.#driver.close();
     const { options, failure } = this.#driver;
-    await (options.data?.close(failure) ?? closeParts(options));
+    await options.data.close(failure);
   }
 
   #start(): void {
@@ -364,28 +360,22 @@ export class Replica {
 }
 
 /** Adds the features that look after the space and the content of the state machine. */
-function addIntegrity(driver: Driver, repair: StateRepair): LargestPrefixes {
-  const compaction = driver.options.limits.compactsAtQuota === false ? null : new QuotaCompaction(driver);
+function addIntegrity(driver: Driver, repair: StateRepair): [LargestPrefixes, Alarms] {
+  const compaction = driver.options.limits.compactsAtQuota ? new QuotaCompaction(driver) : null;
   if (compaction !== null) driver.add(compaction);
+  driver.add(new QuotaCount(driver));
   const largest = new LargestPrefixes(driver);
   driver.add(largest);
-  driver.add(new Alarms(driver, compaction, largest));
+  const alarms = new Alarms(driver, compaction, largest);
+  driver.add(alarms);
   driver.add(new CorruptionCheck(driver, repair));
-  return largest;
-}
-
-async function closeParts({ log, store }: ReplicaOptions): Promise<void> {
-  try {
-    await log.close();
-  } finally {
-    await store.close();
-  }
+  return [largest, alarms];
 }
 
 function addHealth(driver: Driver): Health {
   const health = new Health(driver);
   driver.add(health);
-  const silenceMinMs = driver.options.health?.silenceMinMs;
+  const { silenceMinMs } = driver.options.health;
   if (silenceMinMs !== undefined) driver.add(new LeaderSilence(driver, silenceMinMs));
   return health;
 }

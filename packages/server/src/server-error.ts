@@ -1,4 +1,5 @@
-import { carryAdvice, recognizeAcrossCopies, type Wording } from '@quorate/protocol/internal';
+import { carryAdvice, type Wording } from '@quorate/text';
+import { recognizeAcrossCopies } from '@quorate/protocol/runtime';
 import type { StorageErrorCode } from '@quorate/storage';
 
 /**
@@ -22,7 +23,7 @@ import type { StorageErrorCode } from '@quorate/storage';
  * - `unusable-backup`: a file or a variable for `backup-url` is missing or wrong. A failing bucket does not cause
  *   this error: it only delays a first start.
  * - `backup-exists`: the member has no data, and would bootstrap an empty cluster beside the backup of that cluster, or
- *   in a directory whose restore did not finish.
+ *   in a directory whose restore did not finish. Or its directory was created without the backup, which has an older history.
  * - `removed`: the member was removed from its cluster.
  * - `other-history`: the data directory and the running cluster have two different timelines. The data is unchanged.
  * - `no-host`: `openMember` has `mayHost: false`, and no process hosts the directory.

@@ -473,11 +473,10 @@ async function damage(path: string): Promise<void> {
   await file.close();
 }
 
-test('a repair keeps the members that were added after force-new-cluster', async () => {
+test('a repair keeps the members that were added after a start with force-new-cluster', async () => {
   const directory = await newDirectory();
-  await (await start(alone(directory))).close();
   const logger = new RecordingLogger();
-  // A lone voter can be repaired only while it has its whole log.
+  // A lone voter can be repaired only while it has its whole log. A recovery replaces the log, so this one is new.
   const settings = { 'force-new-cluster': 'true', 'snapshot-log-bytes': '128MiB' };
   const server = await start(alone(directory, settings), logger);
   const client = clientOf(server);

@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import { gatewayRoutes } from '@quorate/api/internal';
+import { gatewayRoutes } from '@quorate/api';
 import { withWireApiTables } from './api/wire-api-page.ts';
 import { etcdFlagsPage } from './configuration/etcd-flags-page.ts';
 import { referencePage } from './configuration/reference-page.ts';

@@ -226,12 +226,12 @@ describe('a data directory', () => {
 
   test('of a newer format is refused', async () => {
     const disk = await usedDisk(0);
-    const newer = JSON.stringify({ formatVersion: 7, anything: [] });
+    const newer = JSON.stringify({ formatVersion: 8, anything: [] });
     disk.truncate(`${dataPath}/identity.json`, 0);
     disk.poke(`${dataPath}/identity.json`, 0, new TextEncoder().encode(newer));
     const error = await refusal(disk);
     assert.equal(error.code, 'newer-format');
-    assert.match(error.message, /format version 7, and this version of Quorate reads up to 6/);
+    assert.match(error.message, /format version 8, and this version of Quorate reads up to 7/);
   });
 
   test('keeps a raised format and a changed identity that are written at the same time', async () => {

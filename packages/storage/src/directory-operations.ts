@@ -63,6 +63,16 @@ export async function writeMark(fileSystem: FileSystem, path: string): Promise<v
   }
 }
 
+/** Removes a file that `writeMark` has created. The removal is durable when the promise resolves. */
+export async function removeMark(fileSystem: FileSystem, path: string): Promise<void> {
+  try {
+    await removeIfPresent(fileSystem, path);
+    await fileSystem.syncDirectory(dirname(path));
+  } catch (error) {
+    throw toStorageError(error, 'removing', path);
+  }
+}
+
 /** Durably deletes the files that match `names` in one folder of a data directory. */
 export async function removeMatching(
   fileSystem: FileSystem,

@@ -7,20 +7,12 @@ import { endWithTests, killChild } from '../../system/harness/command.ts';
 import { eventually } from '../../system/harness/eventually.ts';
 import { startChaosCluster } from '../chaos-cluster.ts';
 import type { ChaosOptions } from '../chaos-options.ts';
-import { type Check, problemOf } from '../chaos-run.ts';
+import { problemOf, type WorkloadOutcome } from '../chaos-run.ts';
 import { FaultInjector } from '../fault-injector.ts';
 import { Members } from '../members.ts';
 import type { Fault } from '../schedule.ts';
 import type { ContenderPlan } from './contender.ts';
 import { counterKey, type FencedWrite, judgeWrites } from './fenced-writes.ts';
-
-export type LockOutcome = {
-  readonly checks: readonly Check[];
-  /** The number of acknowledged writes of each contender. */
-  readonly writes: ReadonlyMap<string, number>;
-  /** The directory with data and logs, if it is kept. */
-  readonly kept: string | null;
-};
 
 type Contender = { readonly name: string; readonly child: ChildProcess; readonly writes: FencedWrite[] };
 
@@ -29,7 +21,7 @@ export async function runLockChaos(
   options: ChaosOptions,
   faults: readonly Fault[],
   tell: (line: string) => void,
-): Promise<LockOutcome> {
+): Promise<WorkloadOutcome> {
   await using stack = new AsyncDisposableStack();
   const { cluster, network, doors } = await startChaosCluster(options, stack);
   // From now on the proxies can identify the members that connect.

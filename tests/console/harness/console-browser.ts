@@ -17,6 +17,8 @@ export async function cutOffTables(page: Page): Promise<readonly string[]> {
 export class ConsoleBrowser implements AsyncDisposable {
   readonly #browser: Browser;
   readonly #faults: string[] = [];
+  /** The faults that the test causes on purpose. */
+  expectedFaults: RegExp | null = null;
 
   private constructor(browser: Browser) {
     this.#browser = browser;
@@ -62,6 +64,9 @@ export class ConsoleBrowser implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#browser.close();
-    assert.deepEqual(this.#faults, []);
+    assert.deepEqual(
+      this.#faults.filter((fault) => this.expectedFaults?.test(fault) !== true),
+      [],
+    );
   }
 }

@@ -17,7 +17,7 @@ export async function startFrom(file: string, cluster: TestCluster): Promise<voi
       `--data-dir=${plan.dataDirectory}`,
       `--initial-cluster=${initialCluster}`,
     ];
-    await quorateSucceeds('snapshot', 'restore', file, ...flags);
+    await quorateSucceeds('snapshot', 'restore', file, '--bump-revision=0', ...flags);
   }
   // The client of the cluster has no login, so it cannot ask for the status.
   for (const member of cluster.members) member.start();

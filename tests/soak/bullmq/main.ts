@@ -10,7 +10,7 @@ import { Deployment, type Setup, setups } from './deployment.ts';
 import { QueueSoak } from './queue-soak.ts';
 import { RedisTrap } from './redis-trap.ts';
 
-const { setup, minutes, seed, levels, timing } = new Command('soak:bullmq')
+const { setup, minutes, seed, levels, timing } = new Command('soak bullmq')
   .description(
     "Runs BullMQ's workers and producers through faults, and checks jobs, schedulers and resources.",
   )

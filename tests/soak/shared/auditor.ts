@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { openBackupReader } from '@quorate/backup/internal/node';
+import { openBackupReader } from '@quorate/backup/node';
 import { openMember, type QuorateClient, restoreMemberAt } from 'quorate';
 import { eventually } from '../../system/harness/eventually.ts';
 import { bulkPrefix, patient } from './bulk.ts';

@@ -16,7 +16,7 @@ const faultEveryMaxMs = 20_000;
 const auditEveryMaxMs = 90_000;
 
 const { durationMs, seed } = readOptions(
-  'soak:shared',
+  'soak shared',
   'Runs three members in shared directories through faults, and checks writes, locks and resources.',
 );
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { createSecretFile } from '@quorate/certificates/internal';
+import { createSecretFile } from '@quorate/certificates/secret';
 import { type OpenMemberOptions, QuorateClient } from 'quorate';
 import { eventually } from '../../system/harness/eventually.ts';
 import { freePorts } from '../../system/harness/free-ports.ts';

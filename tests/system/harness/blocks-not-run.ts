@@ -1,4 +1,4 @@
-const needsDocker = 'needs a Docker engine; npm run test:containers takes the same steps';
+const needsDocker = 'needs a Docker engine; npm run suite -- containers takes the same steps';
 const needsRoot = 'needs root; installation.long.test.ts takes the same steps on a private host';
 
 /** The blocks of the guides that no test can run: the page, a text in the block, and the reason. */

@@ -4,8 +4,8 @@ import { pathToFileURL } from 'node:url';
 
 const command = process.env['QUORATE_TEST_COMMAND'];
 
-/** An earlier release must keep its own client. */
-const isOfRelease = (url = ''): boolean => url.includes('/.cache/releases/');
+/** The packages of this and of earlier releases need more of their client than `quorate` exports. */
+const isOfPackage = (url = ''): boolean => /\/packages\/\w+\/src\//.test(url);
 
 if (command !== undefined) {
   const { href: url } = new URL('../dist/index.js', pathToFileURL(command));
@@ -13,7 +13,7 @@ if (command !== undefined) {
   const names = ['quorate', '@quorate/client'];
   registerHooks({
     resolve: (name, context, next) =>
-      names.includes(name) && !isOfRelease(context.parentURL)
+      names.includes(name) && !isOfPackage(context.parentURL)
         ? { url, shortCircuit: true }
         : next(name, context),
   });

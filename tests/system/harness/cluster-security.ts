@@ -5,7 +5,7 @@ import type { QuorateClient, TlsOptions } from '@quorate/client';
 
 /**
  * How the members and clients of a test cluster know each other: not at all, or by mutual TLS, with users and roles.
- * `npm run test:secure` runs system tests with the second.
+ * `npm run suite -- secure` runs system tests with the second.
  */
 export interface ClusterSecurity {
   readonly scheme: 'http' | 'https';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { crc32 } from 'node:zlib';
-import { clusterVersionMax } from '@quorate/kv/internal';
+import { clusterVersionMax } from '@quorate/kv';
 import * as wire from '@quorate/protocol/peer';
 import { eventually } from './eventually.ts';
 
@@ -27,11 +27,18 @@ export type FakePeerOptions = {
   readonly member: { readonly id: bigint; readonly port: number };
 };
 
+type MessageBody = NonNullable<wire.Message['body']>;
+
+/** A real member draws a new one for each connection. */
+const greeting = 42n;
+
 /**
  * Pretends to be a member of a cluster and talks to a real one over the peer port, so that a test decides what
  * is said and when. Written from the description of the format alone, without the server's code.
  */
 export class FakePeer implements AsyncDisposable {
+  /** The member's Raft messages, in the order of their arrival. A test may empty the list. */
+  readonly received: MessageBody[] = [];
   readonly #options: FakePeerOptions;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -69,6 +76,7 @@ export class FakePeer implements AsyncDisposable {
             to: member.id,
             configurationIndex: 1,
             peerUrl: '',
+            greeting,
             clusterVersionMax,
           }).finish(),
         ),
@@ -91,13 +99,16 @@ export class FakePeer implements AsyncDisposable {
     this.#greeted = 0;
   }
 
+  send(term: number, body: MessageBody): void {
+    assert(this.#outbound !== null, 'not connected');
+    this.#outbound.write(encodeFrame('batch', wire.Batch.encode({ messages: [{ term, body }] }).finish()));
+  }
+
   /** Asks for a vote and waits for the answer. The candidate's log is longer than any other. */
   async requestVote(term: number): Promise<boolean> {
     this.#votes.delete(term);
     const voteRequest = { lastIndex: 1_000_000, lastTerm: term - 1, leadershipTransfer: false };
-    const message = { term, body: { $case: 'voteRequest', voteRequest } } as const;
-    assert(this.#outbound !== null, 'not connected');
-    this.#outbound.write(encodeFrame('batch', wire.Batch.encode({ messages: [message] }).finish()));
+    this.send(term, { $case: 'voteRequest', voteRequest });
     return eventually(`an answer in term ${term}`, () => {
       const granted = this.#votes.get(term);
       assert(granted !== undefined, 'no answer');
@@ -136,6 +147,7 @@ export class FakePeer implements AsyncDisposable {
             configurationIndex: 1,
             started: [],
             incomplete: false,
+            ownGreeting: wire.Inquiry.decode(frame.payload).greeting === greeting,
           };
           const payload = wire.InquiryReply.encode({ ...reply, configuration: undefined }).finish();
           socket.write(encodeFrame('inquiryReply', payload));
@@ -150,6 +162,7 @@ export class FakePeer implements AsyncDisposable {
 
   #receive(batch: wire.Batch): void {
     for (const { term, body } of batch.messages) {
+      if (body !== undefined) this.received.push(body);
       if (body?.$case === 'voteResponse') {
         this.#votes.set(term, body.voteResponse.granted);
       }

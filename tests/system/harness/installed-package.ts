@@ -51,7 +51,7 @@ export async function installInto(project: string, args: readonly string[]): Pro
   return { project, command: join(project, 'node_modules/quorate/bin/quorate.js') };
 }
 
-/** Packs the package `quorate`, and installs it without lmdb in a new project in `project`. */
+/** Packs the package `quorate`, and installs it in a new project in `project`. */
 export async function installPackage(project: string): Promise<InstalledPackage> {
-  return installInto(project, ['--omit=optional', await packPackage(project)]);
+  return installInto(project, [await packPackage(project)]);
 }

@@ -15,10 +15,13 @@ const commands = {
       commit === null
         ? await import('quorate')
         : await (await Release.of(commit)).import<typeof import('quorate')>('cli', 'embedded/index');
-    member = await openMember({ dataDir, shared: true });
+    // Without the hold, this release would give a new directory a version that earlier releases cannot open.
+    const settings = commit === null ? { 'hold-cluster-version': true } : {};
+    member = await openMember({ dataDir, shared: true, settings });
     await member.ready;
   },
-  lock: async () => void (lock = await member.client.lock('billing', forAnHour)),
+  lock: async () =>
+    void (lock = await member.client.lock('billing', { ...forAnHour, waitMs: patient.timeoutMs })),
   takesLock: async () => (await member.client.tryLock('billing', forAnHour)) !== null,
   /** Renews the lease of the lock. Resolves to the number of log entries that this has added. */
   async renew() {

@@ -4,6 +4,7 @@ import { closeSync, openSync, readFileSync } from 'node:fs';
 import { once } from 'node:events';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setFlushDelay, writeDiskPreload } from '@quorate/bench';
 import type { ClusterSecurity } from './cluster-security.ts';
 import { endWithTests, quorateArguments } from './command.ts';
 import { followLog } from './member-logs.ts';
@@ -34,6 +35,7 @@ export class MemberProcess {
   /** The program of the next start, and its arguments before `serve`. By default this Node.js runs the sources. */
   command: readonly [string, ...string[]] = [process.execPath, ...quorateArguments];
   #child: ChildProcess | null = null;
+  #slowDiskEnvironment: NodeJS.ProcessEnv | null = null;
 
   constructor(plan: MemberPlan) {
     this.plan = plan;
@@ -77,8 +79,8 @@ export class MemberProcess {
     const output = openSync(this.plan.logFile, 'a');
     try {
       this.#child = spawn(program, [...args, 'serve', ...this.plan.args], {
-        stdio: ['ignore', output, output],
-        env: { ...process.env, ...this.plan.environment },
+        stdio: ['ignore', output, output, ...(this.#slowDiskEnvironment === null ? [] : ['ipc' as const])],
+        env: { ...(this.#slowDiskEnvironment ?? process.env), ...this.plan.environment },
       });
     } finally {
       closeSync(output);
@@ -117,6 +119,17 @@ export class MemberProcess {
     this.#child?.kill('SIGCONT');
   }
 
+  /** Enables `delayFlushes` from the next start on. Writes a module into the directory. */
+  async prepareSlowDisk(directory: string): Promise<void> {
+    this.#slowDiskEnvironment = await writeDiskPreload(directory);
+  }
+
+  /** Delays each flush of the write-ahead log. 0 releases the flushes that wait. */
+  async delayFlushes(delayMs: number): Promise<void> {
+    assert(this.#child?.connected === true, `${this.name} was not started after prepareSlowDisk`);
+    await setFlushDelay(this.#child, delayMs);
+  }
+
   /** The output of the member since its first start. */
   output(): string {
     return readFileSync(this.plan.logFile, 'utf8');
@@ -140,7 +153,16 @@ export class MemberProcess {
 
   /** Whether the files of its write-ahead log contain this text. */
   async hasInWriteAheadLog(text: string): Promise<boolean> {
-    const directory = join(this.plan.dataDirectory, 'log');
+    return await this.#hasInFiles('log', text);
+  }
+
+  /** Whether the files of its durability log, which holds nilext writes, contain this text. */
+  async hasInDurabilityLog(text: string): Promise<boolean> {
+    return await this.#hasInFiles('durability', text);
+  }
+
+  async #hasInFiles(folder: string, text: string): Promise<boolean> {
+    const directory = join(this.plan.dataDirectory, folder);
     const files = await Promise.all(
       (await readdir(directory)).map((name) => readFile(join(directory, name))),
     );

@@ -17,7 +17,7 @@ export class PartitionedCluster implements AsyncDisposable {
 
   /** Starts three members without TLS, because a proxy reads from the first frame which member is calling. */
   static async start(
-    options: Pick<TestClusterOptions, 'electionTimeoutMs'> = {},
+    options: Pick<TestClusterOptions, 'electionTimeoutMs' | 'flags'> = {},
   ): Promise<PartitionedCluster> {
     await using parts = new AsyncDisposableStack();
     const network = new Network(parts.use(new PreciseClock()));
@@ -51,6 +51,12 @@ export class PartitionedCluster implements AsyncDisposable {
   /** Holds back what the other members send to a member, whose own messages still arrive. The result ends the fault. */
   holdMessagesTo(member: MemberProcess): () => void {
     return this.#network.disturb(this.#pathsTo(member), { kind: 'hold' });
+  }
+
+  /** Holds back what a member sends to the other members. The result ends the fault. */
+  holdMessagesFrom(member: MemberProcess): () => void {
+    const paths = this.#pathsTo(member).map(({ from, to }) => ({ from: to, to: from }));
+    return this.#network.disturb(paths, { kind: 'hold' });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -29,7 +29,7 @@ export class UpgradeLoad implements AsyncDisposable {
         const { code, stderr } = await quorate(args, { environment });
         assert.equal(code, 0, stderr);
       },
-      // Puts that start together share a command, if the cluster version allows it.
+      // Puts that start together share a command.
       put: async (key: string) =>
         Promise.all([key, `${key}/b`, `${key}/c`].map((each) => client.put(each, 'value'))),
       set: async (key: string) => client.set(key, 'value'),

@@ -12,17 +12,18 @@ const cache = join(repository, 'node_modules/.cache/releases');
 
 /** The commits of the releases that clusters may still run, each with the highest cluster version that it understands. */
 const releases = [
-  { commit: '1acc47b', version: 1 },
-  { commit: '00a41cdf', version: 2 },
-  { commit: '79b69e67', version: 3 },
-  { commit: 'b32d652b', version: 4 },
-  { commit: 'a1962ada', version: 5 },
-  { commit: '7efad291', version: 6 },
-  { commit: '95920a2f', version: 6 },
-  { commit: '919551ce', version: 6 },
-  { commit: 'fe71e518', version: 6 },
-  { commit: '730d4367', version: 6 },
-  { commit: 'c562569a', version: 6 },
+  { name: '0.1.0', commit: '1acc47b', version: 1 },
+  { name: '0.1.0', commit: '00a41cdf', version: 2 },
+  { name: '0.2.0', commit: '79b69e67', version: 3 },
+  { name: '0.3.0', commit: 'b32d652b', version: 4 },
+  { name: '0.4.0', commit: 'a1962ada', version: 5 },
+  { name: '0.5.0', commit: '7efad291', version: 6 },
+  { name: '0.6.0', commit: '95920a2f', version: 6 },
+  { name: '0.7.0', commit: '919551ce', version: 6 },
+  { name: '0.8.0', commit: 'fe71e518', version: 6 },
+  { name: '0.9.0', commit: '730d4367', version: 6 },
+  { name: '1.0.0', commit: 'c562569a', version: 6 },
+  { name: '1.1.0', commit: 'e526807e', version: 6 },
 ] as const;
 
 /** The commit of the latest release. */
@@ -34,6 +35,9 @@ export const earlierReleases = releases.slice(
   choice === 'latest' ? -1 : 0,
   choice === 'older' ? -1 : undefined,
 );
+
+/** Those of `earlierReleases` that can run beside today's. Releases before 1.0 are upgraded with all members stopped. */
+export const rollingReleases = earlierReleases.filter(({ name }) => !name.startsWith('0.'));
 
 /** A value for `skip` of a test that needs a release: false if git has its commit, else a reason. */
 export function missingRelease(commit: string): string | false {

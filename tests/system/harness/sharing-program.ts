@@ -63,6 +63,8 @@ const commands = {
     (await member.client.lock(name, { ...forAnHour, ...options })).fencingToken,
   isFree: async (name: string) => (await member.client.leader(name, patient)) === null,
   addMember: async (url: string) => void (await member.client.addMember([url], patient)),
+  concerns: async () => (await member.client.diagnose(member.client.endpoints[0], patient)).concerns,
+  raiseVersion: async () => member.client.raiseClusterVersion(patient),
   revokeLease: async (id: bigint) => member.client.revokeLease(id, patient),
 
   /** Takes a lock and a leadership, and follows the key `live`. */

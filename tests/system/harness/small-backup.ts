@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { openBackupReader } from '@quorate/backup/internal/node';
+import { openBackupReader } from '@quorate/backup/node';
 import { openMember } from 'quorate';
 import { eventually } from './eventually.ts';
 import { requestTimeoutMs as timeoutMs } from './test-cluster.ts';

@@ -27,7 +27,7 @@ export type TestClusterOptions = {
    * members use. Default: the same port.
    */
   readonly exposePeer?: (name: string, port: number) => Promise<number>;
-  /** Mutual TLS, users and roles. Default: only if QUORATE_TEST_SECURE is set, as `npm run test:secure` does. */
+  /** Mutual TLS, users and roles. Default: only if QUORATE_TEST_SECURE is set, as `npm run suite -- secure` does. */
   readonly secure?: boolean;
 };
 

@@ -206,7 +206,7 @@ const typeScript: readonly Tool[] = ['mts', 'cts'].map((extension) => ({
 
 export type PackageManager = Tool & { readonly project: string };
 
-/** Each installs `../quorate.tgz` without a registry, and so without the optional package lmdb. installations.long.test.ts installs that too. */
+/** Each installs `../quorate.tgz` without a registry. */
 const manifest = {
   private: true,
   dependencies: { quorate: 'file:../quorate.tgz' },
@@ -221,7 +221,7 @@ export const packageManagers: readonly PackageManager[] = [
     project: 'pnpm',
     files: {
       'package.json': JSON.stringify(manifest),
-      'pnpm-workspace.yaml': `ignoredOptionalDependencies: [lmdb]\nupdateNotifier: false\nregistry: ${collectorUrl}\n`,
+      'pnpm-workspace.yaml': `updateNotifier: false\nregistry: ${collectorUrl}\n`,
       'program.mjs': resolving(/node_modules\/\.pnpm\/quorate@/),
     },
     command: [`../npm/node_modules/@pnpm/exe.linux-${process.arch}/pnpm`, 'start'],
@@ -230,7 +230,7 @@ export const packageManagers: readonly PackageManager[] = [
     name: 'Yarn 4',
     project: 'yarn',
     files: {
-      'package.json': JSON.stringify({ ...manifest, resolutions: { lmdb: 'link:./no-lmdb' } }),
+      'package.json': JSON.stringify(manifest),
       'yarn.lock': '',
       'program.mjs': resolving(/\.zip\/node_modules\/quorate\//),
     },

@@ -1,14 +1,17 @@
 import { posix } from 'node:path';
 import { isStringLiteral, type Node } from 'typescript/unstable/ast';
-import { findEdges, sourceOfTarget } from '../module-graph.ts';
+import { findEdges } from '../module-graph.ts';
 import { walk } from '../syntax.ts';
 import type { Violation } from '../violation.ts';
 import type { Workspace } from '../workspace.ts';
 
+/** Their production code is made of test tools. */
+const toolPackages: ReadonlySet<string> = new Set(['packages/simulator', 'packages/playground']);
+
 /**
  * Every file must be of use to somebody: production files to what a package exports or runs, the others to
- * a test. A file is also used if a script or a string names its path from the root of the repository. What is
- * published does without test support, which is not; the simulator and the benchmarks may use it.
+ * a test. A file is also used if a script or a string names its path from the root of the repository. The
+ * product does without test support; the simulator and the benchmarks may use it.
  */
 export function deadFiles(workspace: Workspace): Violation[] {
   const production = reachable(workspace, productionEntries(workspace));
@@ -28,7 +31,8 @@ export function deadFiles(workspace: Workspace): Violation[] {
     const [from, to] = [edge.from, edge.to].map((path) =>
       workspace.modules.find((module) => module.path === path),
     );
-    const isPublished = from?.kind === 'production' && from.package?.manifest.private === false;
+    const isPublished =
+      from?.kind === 'production' && from.package !== null && !toolPackages.has(from.package.directory);
     if (isPublished && (to?.kind === 'support' || to?.kind === 'test')) {
       const remedy = 'move what it needs out of testing/, which is not published';
       violations.push({
@@ -44,12 +48,11 @@ export function deadFiles(workspace: Workspace): Violation[] {
 
 function productionEntries(workspace: Workspace): Set<string> {
   const entries = new Set<string>();
+  for (const { directory, manifest } of workspace.packages) {
+    for (const source of Object.values(manifest.exports)) entries.add(posix.join(directory, source));
+  }
   const root = { directory: '.', manifest: workspace.rootManifest };
   for (const { directory, manifest } of [...workspace.packages, root]) {
-    const exported = Object.values(manifest.exports).map((conditions) => conditions['quorate-source'] ?? '');
-    for (const target of exported) {
-      entries.add(posix.join(directory, sourceOfTarget(target)));
-    }
     // A command is JavaScript, which any Node.js reads, and names the source that it runs.
     for (const target of Object.values(manifest.bin)) {
       const command = posix.join(directory, target);

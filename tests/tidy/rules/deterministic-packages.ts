@@ -20,7 +20,7 @@ type Ban = { readonly modules: RegExp | null; readonly globals: readonly string[
 const bans: Readonly<Record<string, Ban>> = {
   'packages/raft': { modules: /^node:/, globals: [...hostGlobals, ...clocks, 'Promise', 'console'] },
   'packages/replica': {
-    modules: /^node:|^@quorate\/backup\/internal\//,
+    modules: /^node:|^@quorate\/backup\//,
     globals: [...hostGlobals, ...clocks, 'console'],
   },
   'packages/api': {

@@ -11,7 +11,7 @@ export function fileHandles(workspace: Workspace): Violation[] {
     if (path === 'packages/storage/src/node-file-system.ts' || !callsOpen(text)) return [];
     const index = text.split('\n').findIndex((line) => flushOrDisposal.test(line));
     const what = "a file handle of Yarn's Plug'n'Play has no flush and no disposal";
-    const remedy = 'open it with openFile of @quorate/protocol/internal';
+    const remedy = 'open it with openFile of @quorate/protocol/runtime';
     return index < 0 ? [] : [{ path, line: index + 1, what, remedy }];
   });
 }

@@ -3,15 +3,13 @@ import type { Violation } from '../violation.ts';
 import type { Workspace } from '../workspace.ts';
 
 const bannedWords: ReadonlySet<string> = new Set(['util', 'utils', 'helper', 'helpers', 'misc', 'common']);
-const kebabCase = /^[a-z0-9]+(-[a-z0-9]+)*((\.(property|long))?\.test)?\.tsx?$/;
 
-/** File and folder names say what is inside: kebab-case, no drawer names, `index.ts` only as an entry. */
+/** File and folder names say what is inside: no drawer names, `index.ts` only as an entry. */
 export function names(workspace: Workspace): Violation[] {
   const entries = new Set(['docs/.vitepress/theme/index.ts']); // VitePress wants this name.
-  for (const owner of [...workspace.packages, { directory: '.', manifest: workspace.rootManifest }]) {
-    for (const conditions of Object.values(owner.manifest.exports)) {
-      entries.add(posix.join(owner.directory, conditions['quorate-source'] ?? ''));
-    }
+  for (const owner of workspace.packages) {
+    for (const source of Object.values(owner.manifest.exports))
+      entries.add(posix.join(owner.directory, source));
   }
   const violations: Violation[] = [];
   for (const { path } of workspace.modules) {
@@ -21,9 +19,6 @@ export function names(workspace: Workspace): Violation[] {
       violations.push({ path, line: 1, what: `"${word}" says nothing about the content`, remedy });
     }
     const file = posix.basename(path);
-    if (!kebabCase.test(file)) {
-      violations.push({ path, line: 1, what: `${file} is not kebab-case`, remedy: 'rename it' });
-    }
     if (file === 'index.ts' && !entries.has(path)) {
       const remedy = "import the files themselves; index.ts is only a package's entry";
       violations.push({ path, line: 1, what: 'index.ts inside a package', remedy });

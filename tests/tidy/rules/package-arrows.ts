@@ -8,20 +8,22 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   raft: [],
   protocol: [],
   grpc: [],
-  certificates: ['protocol'],
-  console: ['protocol'],
+  text: ['protocol'],
+  certificates: ['text'],
+  console: ['text'],
   storage: ['raft'],
-  kv: ['protocol'],
+  kv: ['text'],
   backup: ['storage', 'kv'],
   replica: ['backup'],
   api: ['replica', 'grpc'],
   server: ['api', 'grpc', 'certificates', 'console'],
   simulator: ['api', 'client'],
-  client: ['protocol', 'grpc'],
+  client: ['text', 'grpc'],
   bench: ['client'],
   playground: ['raft'],
   adapters: ['client'],
-  cli: ['server', 'client', 'adapters', 'bench', 'certificates', 'simulator'],
+  embedded: ['server', 'client', 'simulator'],
+  cli: ['embedded', 'adapters', 'bench'],
 };
 
 /** Packages whose code is bundled with all that it imports, so that nobody installs that. */
@@ -32,6 +34,7 @@ const testArrows: Readonly<Record<string, readonly string[]>> = {
   adapters: ['raft', 'simulator'],
   backup: ['certificates'],
   client: ['certificates', 'api', 'replica'],
+  embedded: ['bench'],
 };
 
 /**
@@ -137,8 +140,7 @@ function checkModule(workspace: Workspace, module: Module): Violation[] {
 }
 
 /**
- * Published code may use what its own package.json declares. A package of ours that is never published is bundled, so it
- * is a dependency for development. Tests, and what builds a package from outside of `src/`, may also use what the root's
+ * A package's source may use what its own package.json declares. Tests, and what builds a package from outside of `src/`, may also use what the root's
  * package.json declares. An example may have a package.json of its own.
  */
 function checkDeclared(
@@ -155,12 +157,12 @@ function checkDeclared(
     [own.dependencies, own.optionalDependencies, own.peerDependencies].some((each) => name in each);
   const forDevelopment =
     (own !== undefined && name in own.devDependencies) || name in workspace.rootManifest.devDependencies;
-  const isBundled = workspace.packages.some(({ manifest }) => manifest.name === name && manifest.private);
+  const isOurs = module.package === null && name.startsWith('@quorate/');
   const isPublished =
     module.kind === 'production' &&
     !bundledPackages.has(module.package === null ? '' : folderOf(module.package)) &&
     module.path.startsWith(`${module.package?.directory ?? ''}/src/`);
-  if (!declared && !(forDevelopment && (isBundled || !isPublished))) {
+  if (!declared && !(forDevelopment && !isPublished) && !isOurs) {
     const where = module.package?.manifestPath ?? 'package.json';
     report(`${name} is not a dependency in ${where}`, 'declare it there, or do without');
   }

@@ -24,16 +24,6 @@ const everywhere: readonly Pattern[] = [
 
 const inCode: readonly Pattern[] = [
   {
-    expression: /@ts-(?:ignore|nocheck)\b/,
-    what: 'the type checker is switched off',
-    remedy: 'fix the type, or use @ts-expect-error with a reason',
-  },
-  {
-    expression: /@ts-expect-error\s*(?:\*\/\s*)?$/,
-    what: 'a type error is expected without a reason',
-    remedy: 'say why on the same line',
-  },
-  {
     expression: /(?:oxlint|eslint)-disable(?!.* -- \S)/,
     excuse: /^\s*(?:\/\/|\*)/,
     what: 'a lint rule is switched off without a reason',

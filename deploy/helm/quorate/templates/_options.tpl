@@ -20,16 +20,15 @@
 {{- end }}
 name: $(POD_NAME)
 data-dir: /data
-listen-client-urls: https://0.0.0.0:2379
+listen-client-urls: https://[::]:2379
 advertise-client-urls: https://$(POD_NAME).{{ $name }}:2379,{{ $service }}:2379
 {{- range list "" ".svc" (print ".svc." .Values.clusterDomain) }},{{ $service }}.$(POD_NAMESPACE){{ . }}:2379{{ end }}
-listen-peer-urls: https://0.0.0.0:2380
+listen-peer-urls: https://[::]:2380
 initial-advertise-peer-urls: https://$(POD_NAME).{{ $name }}:2380
-listen-metrics-urls: http://0.0.0.0:2381
+listen-metrics-urls: http://[::]:2381
 allow-plaintext: false
 initial-cluster: {{ join "," $peers }}
 initial-cluster-state: auto
-wait-for-backup: true
 endpoints: {{ join "," $endpoints }}
 cluster-secret-file: /secret/cluster.secret
 {{- with .Values.backup.url }}

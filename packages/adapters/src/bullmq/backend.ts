@@ -30,7 +30,7 @@ import { durationOf, linesOf, nameOf, numberOf, optionOf, textOf } from './store
 import { type Counters, type FinishedState, QueueKeys } from './store/layout.ts';
 import { copyOf, correctWorkerOptions } from './store/options.ts';
 import { QueueReader } from './store/queue-reader.ts';
-import type { QueueOperation } from './store/queue-transaction.ts';
+import { inReserve, type QueueOperation } from './store/queue-transaction.ts';
 import { WorkingBackend } from './working-backend.ts';
 
 type BulkEntry = { job: JobJson; jobId: string };
@@ -284,7 +284,8 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   }
 
   async pause(isPaused: boolean): Promise<void> {
-    await this.submit(settings.setPaused(this.queue, isPaused));
+    // `obliterate` first pauses the queue, and must work in a full store.
+    await this.submit(inReserve(settings.setPaused(this.queue, isPaused)));
   }
 
   async setQueueMeta(values: Record<string, string | number>): Promise<number> {

@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { EventEmitter, setMaxListeners } from 'node:events';
 import { hostname } from 'node:os';
-import type { Registration } from '@quorate/client';
+import { QuorateError, type Registration } from '@quorate/client';
 import type { KeysMap, WorkerOptions } from 'bullmq';
 import type { Queues, Role } from './queues.ts';
 import type { Call } from './runner/lane.ts';
-import { connectionClosed, isTransient, pause, throughOutages } from './runner/outages.ts';
+import { connectionClosed, isTransient, pause, reportedRefusal, throughOutages } from './runner/outages.ts';
 import { clientNameOf, type ClientRecord, QueueKeys } from './store/layout.ts';
 import { QueueReader } from './store/queue-reader.ts';
 import type { QueueOperation } from './store/queue-transaction.ts';
@@ -135,7 +135,18 @@ export abstract class BaseBackend extends EventEmitter {
     operation: QueueOperation<Result>,
     queue: QueueKeys = this.queue,
   ): Promise<Result> {
-    return this.track(this.queues.submit(queue, this.role, operation));
+    if (this.role === 'producer') return this.track(this.queues.submit(queue, this.role, operation));
+    let refusals = 0;
+    const onNoRoom = (refusal: QuorateError): void => {
+      if (++refusals === reportedRefusal) this.reportNoRoom('a write', refusal);
+    };
+    return this.track(this.queues.submit(queue, this.role, { ...operation, onNoRoom }));
+  }
+
+  protected reportNoRoom(subject: string, cause: QuorateError): void {
+    const { code, hint } = cause;
+    const message = `a worker of the queue ${this.qualifiedName} waits for room for ${subject}: ${cause.message}`;
+    this.emit('error', new QuorateError(code, message, { cause, ...(hint !== null && { hint }) }));
   }
 
   protected async track<Result>(call: TrackedCall<Result>): Promise<Result> {

@@ -13,7 +13,7 @@ import { ReadGate } from './runner/read-gate.ts';
 import { RecentMap } from './runner/recent-map.ts';
 import type { FinishedState, QueueKeys } from './store/layout.ts';
 import { QueueReader } from './store/queue-reader.ts';
-import type { QueueOperation } from './store/queue-transaction.ts';
+import { inReserve, type QueueOperation } from './store/queue-transaction.ts';
 
 /** A `Worker`'s calls are retried until an outage is over. All other calls have the role `producer`, and time out. */
 export type Role = 'producer' | 'worker';
@@ -128,7 +128,8 @@ export class Queues {
   finishRetention(queue: QueueKeys, state: FinishedState, retention: Retention, signal: AbortSignal): void {
     this.#cleanUp(queue, state, async () => {
       for (let hasMore = true; hasMore && !signal.aborted; )
-        hasMore = await this.submit(queue, 'producer', applyRetention(queue, state, retention)).result;
+        hasMore = await this.submit(queue, 'producer', inReserve(applyRetention(queue, state, retention)))
+          .result;
     });
   }
 

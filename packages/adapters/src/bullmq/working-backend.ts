@@ -25,12 +25,13 @@ import {
   returnJob,
 } from './operations/finish.ts';
 import { ReadingBackend } from './reading-backend.ts';
-import { connectionClosed, pause } from './runner/outages.ts';
+import type { Call } from './runner/lane.ts';
+import { connectionClosed, fullPauseMs, lacksSpace, pause, reportedRefusal } from './runner/outages.ts';
 import { noToken, optionOf, textOf } from './store/given.ts';
 import type { Status } from './store/layout.ts';
 import { checkSize, cutFailure, cutStacktrace } from './store/limits.ts';
 import { type Keep, metricsMinutesOf, retentionOf, workerDefaults } from './store/options.ts';
-import type { QueueOperation } from './store/queue-transaction.ts';
+import { inReserve, type QueueOperation } from './store/queue-transaction.ts';
 
 /**
  * Before a fetch chooses a job by its priority, it promotes the delayed jobs that are due. It spends at most this many
@@ -61,6 +62,8 @@ export abstract class WorkingBackend extends ReadingBackend {
   #blocking = newBlocking();
   #started: Promise<void> | null = null;
   #stalledCheck: StalledCheck | null = null;
+  /** How often a fetch has found no room while this worker had no job, since the last fetch that succeeded. */
+  #fetchRefusals = 0;
 
   override async close(force = false): Promise<void> {
     const closing = super.close(force);
@@ -139,9 +142,16 @@ export abstract class WorkingBackend extends ReadingBackend {
   ): Promise<Fetched | []> {
     const changes = failureOf(options.fieldsToUpdate);
     const request = options.fetchNext ? this.#fetcher(token) : null;
-    const next = this.#nextFetcher(request);
-    const nextFetch = await this.#commitFinish(id, token, (held) =>
-      delayJob(held, { from, delay }, { changes, countsAttempt: !options.skipAttempt, next }),
+    const nextFetch = await this.#commitFinish(id, token, (held, refusals) =>
+      delayJob(
+        held,
+        { from, delay },
+        {
+          changes,
+          countsAttempt: !options.skipAttempt,
+          next: this.#nextFetcher(request, refusals),
+        },
+      ),
     );
     return this.#nextJobAfter(nextFetch, request);
   }
@@ -186,7 +196,7 @@ export abstract class WorkingBackend extends ReadingBackend {
     this.#stalledCheck ??= new StalledCheck(
       {
         read: async (query) => queues.readInBackground(queue, query),
-        submit: async (operation) => queues.submit(queue, 'producer', operation).result,
+        submit: async (operation) => queues.submit(queue, 'producer', inReserve(operation)).result,
         isFinishing: (id) => this.renewals.isFinishing(id),
         fetchPause: queues.fetchPause,
       },
@@ -223,8 +233,9 @@ export abstract class WorkingBackend extends ReadingBackend {
       call.withdraw(connectionClosed());
       resolve(null);
       const [job] = (await call.result) ?? [];
-      if (job)
-        await this.queues.submit(this.queue, 'producer', returnJob(this.#held(job.id, fetcher.token))).result;
+      if (!job) return;
+      const returning = inReserve(returnJob(this.#held(job.id, fetcher.token)));
+      await this.queues.submit(this.queue, 'producer', returning).result;
     };
     // If the job cannot be put back, the check for stalled jobs finds it.
     const onAbort = (): void => void Promise.allSettled([giveUp()]);
@@ -232,7 +243,16 @@ export abstract class WorkingBackend extends ReadingBackend {
     else signal.addEventListener('abort', onAbort);
     this.track(call).then(resolve, reject);
     try {
-      return await promise;
+      const fetched = await promise;
+      this.#fetchRefusals = 0;
+      return fetched;
+    } catch (error) {
+      if (!lacksSpace(error)) throw error;
+      if (!this.renewals.holdsLocks && ++this.#fetchRefusals === reportedRefusal)
+        this.reportNoRoom('starting a job', error);
+      // Report a rate limit instead of waiting here. BullMQ starts the jobs that it has fetched only when a fetch ends
+      // without one, and those jobs may free space.
+      return [null, 0, fullPauseMs, 0];
     } finally {
       signal.removeEventListener('abort', onAbort);
       waiting?.abort();
@@ -249,14 +269,14 @@ export abstract class WorkingBackend extends ReadingBackend {
     const ofWorker = this.settings[outcome.state === 'failed' ? 'removeOnFail' : 'removeOnComplete'];
     const retention = retentionOf(keep, ofWorker);
     const request = fetchesNext ? this.#fetcher(token) : null;
-    const { next, finishedOn, hasExcess } = await this.#commitFinish(job.id ?? '', token, (held) =>
+    const { next, finishedOn, hasExcess } = await this.#commitFinish(job.id ?? '', token, (held, refusals) =>
       finishJob({
         ...held,
         ...outcome,
         retention,
         attemptsMax: job.opts.attempts ?? 0,
         metricsMinutes: metricsMinutesOf(this.settings.metrics),
-        next: this.#nextFetcher(request),
+        next: this.#nextFetcher(request, refusals),
       }),
     );
     if (hasExcess) this.queues.finishRetention(this.queue, outcome.state, retention, this.ended);
@@ -265,15 +285,30 @@ export abstract class WorkingBackend extends ReadingBackend {
 
   /**
    * Commits an operation that moves a job out of `active`. The job's lock is renewed until the operation has committed.
+   * Without room, the operation is repeated behind the worker's other writes, which may make some. The job's earlier writes
+   * stay ahead of it.
    */
   async #commitFinish<Result>(
     id: string,
     token: string,
-    operationOf: (held: Held) => QueueOperation<Result>,
+    operationOf: (held: Held, refusals: number) => QueueOperation<Result>,
   ): Promise<Result> {
     const held = this.#held(id, token);
-    const call = this.queues.submit(this.queue, this.role, operationOf(held));
-    return this.renewals.renewUntilFinished(held, this.track(call), call.conflicts);
+    let call: Call<Result>;
+    const commit = async (): Promise<Result> => {
+      for (let refusals = 0; ; ) {
+        call = this.queues.submit(this.queue, this.role, operationOf(held, refusals));
+        try {
+          return await this.track(call);
+        } catch (error) {
+          if (this.role === 'producer' || !lacksSpace(error)) throw error;
+          if (++refusals === reportedRefusal) this.reportNoRoom(`finishing the job ${held.id}`, error);
+        }
+        await pause(fullPauseMs, this.ended);
+        this.ended.throwIfAborted();
+      }
+    };
+    return this.renewals.renewUntilFinished(held, commit(), () => call.conflicts);
   }
 
   /**
@@ -314,7 +349,9 @@ export abstract class WorkingBackend extends ReadingBackend {
     };
   }
 
-  #nextFetcher(request: Request | null): NextFetcher {
+  #nextFetcher(request: Request | null, refusals: number): NextFetcher {
+    // A finish that was refused for lack of space may fit without the fetch.
+    if (refusals > 0) return () => null;
     const { signal } = this.#blocking;
     const { fetchPause } = this.queues;
     return (tx) => (signal.aborted || tx.isStarving || fetchPause.isRequested ? null : request);

@@ -1,3 +1,4 @@
+import { resultOf } from './audited-result.ts';
 import { shortText, subjectOf } from './audited-subject.ts';
 
 /** A call that has ended, successfully or not, as the audit log records it. */
@@ -12,20 +13,30 @@ export type AuditEvent = {
   readonly request: unknown;
   /** `ok`, or the gRPC status such as `permission-denied`. */
   readonly status: string;
+  /** The handler's response, if there is one. Only what the call did is recorded, never values. */
+  readonly response?: unknown;
 };
 
 /** Receives an event for every call when the call has ended. */
 export type Auditor = { record(event: AuditEvent): void };
 
 /** Formats an event as a line of JSON. Long names, long keys and many ranges are truncated, and the line says so. */
-export function auditLine({ user, address, method, request, status }: AuditEvent, time: string): string {
+export function auditLine(
+  { user, address, method, request, status, response }: AuditEvent,
+  time: string,
+): string {
+  const subject = subjectOf(request);
+  // The name of a failed login may be NAME:PASSWORD by mistake.
+  const name = status !== 'ok' && method.endsWith('/Authenticate') ? subject['name'] : null;
   const line = {
     time,
     user: user === null ? null : shortText(user),
-    address: address ?? 'local',
+    // A listener at [::] sees the address of an IPv4 client with this prefix.
+    address: address?.replace(/^::ffff:(?=\d+\.)/, '') ?? 'local',
     method,
-    request: subjectOf(request),
+    request: typeof name === 'string' ? { name: name.replace(/:.*/s, ':...') } : subject,
     status,
+    ...resultOf(request, response),
   };
   return `${JSON.stringify(line)}\n`;
 }

@@ -54,3 +54,7 @@ test('the result is short, whatever an unauthenticated caller sends', () => {
   assert.match(text, /"more_ranges":true/);
   assert.match(text, /\(1000000 bytes\).*|\(1000000 characters\)/);
 });
+
+test('the subject of a request for a quota is its prefix', () => {
+  assert.deepEqual(subjectOf({ prefix: Buffer.from('a/'), maxKeys: 1 }), { ranges: [{ key: 'a/' }] });
+});

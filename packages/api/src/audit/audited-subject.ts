@@ -1,5 +1,5 @@
-import { isBytes } from '@quorate/protocol/internal/realms';
-import { printable } from '@quorate/protocol/printable';
+import { isBytes } from '@quorate/protocol/realms';
+import { printable } from '@quorate/text/printable';
 
 type Message = Readonly<Record<string, unknown>>;
 
@@ -47,7 +47,7 @@ function nameIn(value: unknown): string | number | readonly string[] | null {
 
 /**
  * Finds the first ranges in a message and its nested messages. A range has the field `key`, or, in requests for locks
- * and elections, a `name` that is bytes.
+ * and elections, a `name` that is bytes. For a quota it is the `prefix`.
  */
 function rangesIn(request: Message): { readonly ranges: readonly Message[]; readonly isComplete: boolean } {
   const ranges: Message[] = [];
@@ -55,16 +55,21 @@ function rangesIn(request: Message): { readonly ranges: readonly Message[]; read
   for (let visited = 0; visited < partsMax; visited += 1) {
     const message = waiting.pop();
     if (message === undefined) return { ranges, isComplete: true };
-    const { key = message['name'], rangeEnd } = message;
+    const { key = message['name'] ?? message['prefix'], rangeEnd } = message;
     if (isBytes(key)) {
       if (ranges.length === rangesMax) break;
-      const isRange = isBytes(rangeEnd) && rangeEnd.length > 0;
-      ranges.push({ key: shortKey(key), ...(isRange && { range_end: shortKey(rangeEnd) }) });
+      ranges.push(shortRange(key, rangeEnd));
     }
     const parts = Array.isArray(message) ? message.slice(0, partsMax) : Object.values(message);
     waiting.push(...parts.filter(isMessage).reverse());
   }
   return { ranges, isComplete: false };
+}
+
+/** A key or a range, as the audit log shows it. */
+export function shortRange(key: Uint8Array, rangeEnd?: unknown): Message {
+  const isRange = isBytes(rangeEnd) && rangeEnd.length > 0;
+  return { key: shortKey(key), ...(isRange && { range_end: shortKey(rangeEnd) }) };
 }
 
 /** Whether a value has fields or items. */

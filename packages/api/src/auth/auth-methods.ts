@@ -1,13 +1,12 @@
 import { randomBytes as secureBytes } from 'node:crypto';
-import { type Permissions, StoreError, thisMember } from '@quorate/kv';
-import { bcryptCostOf } from '@quorate/kv/internal';
-import { bcryptCostMax } from '@quorate/protocol/internal';
+import { bcryptCostOf, type Permissions, StoreError, thisMember } from '@quorate/kv';
 import {
   auth as authMessages,
   type AuthChange,
   type AuthenticateRequest,
   authService,
   type AuthUserChangePasswordRequest,
+  bcryptCostMax,
   type MethodDescription,
   type ResponseHeader,
 } from '@quorate/protocol';
@@ -47,6 +46,7 @@ export const authMethods: readonly Method<AuthParts>[] = [
     ...administers,
     access: anybody,
     effect: 'reads',
+    unraised: 'serves',
     routes: ['/v3/auth/status'],
     handle: async ({ member }) => ({
       header: currentHeader(member),
@@ -60,6 +60,7 @@ export const authMethods: readonly Method<AuthParts>[] = [
     access: anybody,
     starting: 'serves-without-leader',
     metric: 'Authenticate',
+    unraised: 'serves',
     routes: ['/v3/auth/authenticate'],
     handle: async ({ member, authentication }, request, context) => ({
       header: currentHeader(member),

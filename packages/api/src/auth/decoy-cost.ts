@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import { bcryptCostOf } from '@quorate/kv/internal';
+import { bcryptCostOf } from '@quorate/kv';
 import type { Member } from '../member.ts';
 import { isCheckable } from './password-hash.ts';
 

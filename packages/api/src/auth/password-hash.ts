@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
-import { bcryptCostOf } from '@quorate/kv/internal';
-import { bcryptCostMax } from '@quorate/protocol/internal';
-import type { Clock } from '@quorate/replica';
-import { LoadShedder } from '@quorate/replica/internal';
+import { bcryptCostOf } from '@quorate/kv';
+import { bcryptCostMax } from '@quorate/protocol';
+import { type Clock, LoadShedder } from '@quorate/replica';
 import { AuthenticationError } from '../errors/authentication-error.ts';
 import type { Bcrypt } from './bcrypt.ts';
 

@@ -55,7 +55,10 @@ export async function executePuts(
   const failures: PutFailure[] = [];
   const revisions = outcomes.map((outcome, index) => {
     const failure = typeof outcome === 'number' ? null : pipeline.translate(put, outcome);
-    if (pipeline.isAudited) pipeline.audit(put, context, { key: keys[index] }, failure?.status ?? 'ok');
+    if (pipeline.isAudited) {
+      const response = failure === null ? { header: { revision: outcome } } : undefined;
+      pipeline.audit(put, context, { key: keys[index] }, failure?.status ?? 'ok', response);
+    }
     if (failure === null) return outcome as number;
     pipeline.count(put, failure.status, context, 1);
     failures.push({ place: index, failure: toOperationFailure(failure) });

@@ -1,5 +1,5 @@
 import type { OperationResult, ResultBatch } from '@quorate/protocol';
-import { toError } from '@quorate/protocol/internal/realms';
+import { toError } from '@quorate/protocol/realms';
 import type { Reservation } from '../calls/reservation.ts';
 import { Wakeup } from '../calls/wakeup.ts';
 

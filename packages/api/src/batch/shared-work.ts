@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
-import { type CommandBody, type CommandResponse, StoreError } from '@quorate/kv';
-import { extensionOperationsVersion } from '@quorate/kv/internal';
-import type { BatchedWrite, RangeRequest, TxnRequest } from '@quorate/protocol';
+import { type CommandBody, type CommandResponse, StoreError, takesSpace } from '@quorate/kv';
+import {
+  AlarmType,
+  type BatchedWrite,
+  type RangeRequest,
+  sharedEntryMaxBytes,
+  type TxnRequest,
+} from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
 import type { Batch } from '../calls/call-context.ts';
 import { isRefusal } from '../catch-up.ts';
@@ -9,8 +14,6 @@ import { keysOf } from '../kv/kv-reads.ts';
 import type { Member } from '../member.ts';
 import { shareStages } from '../slow/share-stages.ts';
 
-/** The maximum bytes of requests in one log entry. A single request may be larger. */
-const entryMaxBytes = 1024 * 1024;
 /**
  * An upper bound for the bytes that a command adds to its writes, and for the bytes that each write adds to its key,
  * its value and its user's name.
@@ -39,14 +42,14 @@ export class SharedWork implements Batch {
   /** An entry of several writes stays below `requestMaxBytes`, so that it is not refused for its size. */
   constructor(member: Member, requestMaxBytes: number) {
     this.#member = member;
-    this.#entryMaxBytes = Math.min(entryMaxBytes, requestMaxBytes - overheadBytes);
+    this.#entryMaxBytes = Math.min(sharedEntryMaxBytes, requestMaxBytes - overheadBytes);
   }
 
   /** A light write is buffered until `flush`. */
   propose(body: CommandBody, call: Call): Promise<CommandResponse> {
     if (!isLight(body)) return this.#member.propose(body, call);
     if (!this.#mayShare(body, call)) {
-      this.flush(); // Below cluster version 5, clients rely on the order of light writes.
+      this.flush(); // Light writes keep their order.
       return this.#member.propose(body, call);
     }
     const bytes = contentBytesOf(body) + overheadBytes + Buffer.byteLength(call.author?.user ?? '');
@@ -117,15 +120,16 @@ export class SharedWork implements Batch {
   /**
    * Whether the write may share an entry. Throws if the write is invalid. A write that its user is not permitted to
    * make is proposed alone, so that the member catches up before it refuses the write. A write during the NOSPACE alarm
-   * is also proposed alone, because it waits if a compaction may end the alarm.
+   * is also proposed alone, because it waits if a compaction may end the alarm, and must fit its part of the reserve.
    */
   #mayShare(body: LightWrite, { author }: Call): boolean {
-    if (!this.#member.clusterVersion.allows('writeBatch')) return false;
-    if (body.$case === 'txn' && this.#member.clusterVersion.current < extensionOperationsVersion)
-      return false;
     try {
-      this.#member.store.validate(body, author);
-      return true;
+      const { store } = this.#member;
+      store.validate(body, author);
+      const alarms = store.alarms();
+      return (
+        alarms.length === 0 || !takesSpace(body) || alarms.every(({ alarm }) => alarm !== AlarmType.NOSPACE)
+      );
     } catch (error) {
       if (isRefusal(error) || (error instanceof StoreError && error.code === 'no-space')) return false;
       throw error;

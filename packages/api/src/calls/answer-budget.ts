@@ -1,5 +1,4 @@
-import type { Clock } from '@quorate/replica';
-import { LoadShedder } from '@quorate/replica/internal';
+import { type Clock, LoadShedder } from '@quorate/replica';
 import { replicaFailure } from '../errors/error-table.ts';
 
 /** After this many bytes of responses, further responses wait for the next iteration of the event loop. */

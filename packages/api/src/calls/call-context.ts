@@ -1,6 +1,5 @@
 import type { Author, SessionStamp } from '@quorate/protocol';
-import type { Replica, Call, CancelSignal } from '@quorate/replica';
-import type { CallStages } from '@quorate/replica/internal';
+import type { Call, CallStages, CancelSignal, Replica } from '@quorate/replica';
 import type { Connection } from './fair-pool.ts';
 import { sessionOf } from './session-metadata.ts';
 

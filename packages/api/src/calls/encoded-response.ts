@@ -1,4 +1,4 @@
-import { joinParts } from '@quorate/grpc/internal/parts';
+import { joinParts } from '@quorate/grpc/parts';
 import { BinaryWriter, ResponseHeader } from '@quorate/protocol';
 
 /** The header is field 1 of every response. */

@@ -1,4 +1,4 @@
-import type { EventsFormat } from '@quorate/kv/internal';
+import type { EventsFormat } from '@quorate/kv';
 import type { WatchResponse } from '@quorate/protocol';
 
 /**

@@ -5,7 +5,6 @@ import { ApiError } from '../errors/api-error.ts';
 import { unary, type MemberParts, type Method } from '../method.ts';
 import { administers, describesMember, userAnytime } from '../rules.ts';
 import { catchUpWithoutData } from '../catch-up.ts';
-import { isStale } from '../stale-messages.ts';
 import type { CallContext } from '../calls/call-context.ts';
 import { replicaFailure } from '../errors/error-table.ts';
 import { headerAt, type Member } from '../member.ts';
@@ -30,8 +29,7 @@ export const clusterMethods: readonly Method<ClusterParts>[] = [
     routes: ['/v3/cluster/member/list'],
     handle: async ({ member }, request, context) => {
       // Removing a member can end the STALE alarm, and begins with this list. So the list must work during the alarm.
-      if (request.linearizable)
-        await (isStale(member.store) ? catchUpWithoutData(member, context) : member.linearize(context));
+      if (request.linearizable) await catchUpWithoutData(member, context);
       return {
         header: headerAt(member, 0),
         members: listMembers(member, member.status().configuration),
@@ -61,6 +59,7 @@ export const clusterMethods: readonly Method<ClusterParts>[] = [
   unary({
     rpc: methods.memberRemove,
     ...administers,
+    unraised: 'serves',
     routes: ['/v3/cluster/member/remove'],
     handle: async ({ member }, { ID }, context) =>
       change(member, { kind: 'remove', id: existing(ID) }, context),
@@ -68,6 +67,7 @@ export const clusterMethods: readonly Method<ClusterParts>[] = [
   unary({
     rpc: methods.memberUpdate,
     ...administers,
+    unraised: 'serves',
     routes: ['/v3/cluster/member/update'],
     handle: async ({ member, normalizePeerUrl }, { ID, peerURLs }, context) => {
       const peerUrls = parsePeerUrls(peerURLs, normalizePeerUrl);

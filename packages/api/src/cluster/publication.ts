@@ -1,14 +1,13 @@
 import { thisMember } from '@quorate/kv';
-import type { Clock, Logger, Replica, Timer } from '@quorate/replica';
+import { type Clock, type Logger, type Replica, ReplicaError, type Timer } from '@quorate/replica';
 import { isVoter } from '@quorate/raft';
-import { ReplicaError } from '@quorate/replica';
 import { StorageError } from '@quorate/storage';
 import { markPublished } from './mark-published.ts';
 
 export type PublicationOptions = {
   readonly member: Pick<Replica, 'propose' | 'linearize' | 'status'> & {
     readonly store: Pick<Replica['store'], 'memberAttributes'>;
-    readonly clusterVersion: Pick<Replica['clusterVersion'], 'raiseIfNew'>;
+    readonly clusterVersion: Pick<Replica['clusterVersion'], 'raiseBeforeServing'>;
     readonly directory: Pick<Replica['directory'], 'identity' | 'changeIdentity'>;
   };
   readonly name: string;
@@ -97,7 +96,7 @@ export class Publication {
     const { member, name, clientUrls, clock, timeoutMs } = this.#options;
     const { memberId } = member.status();
     const call = { deadlineMs: clock.monotonicMs() + timeoutMs, signal: this.#stopping.signal };
-    await member.clusterVersion.raiseIfNew(call);
+    await member.clusterVersion.raiseBeforeServing(call);
     if (this.#isPublished()) {
       await member.linearize(call);
     } else {

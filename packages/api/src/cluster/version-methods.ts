@@ -1,4 +1,4 @@
-import { firstRaisedVersion } from '@quorate/kv/internal';
+import { firstRaisedVersion } from '@quorate/kv';
 import { type MemberVersions, versionsService } from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
 import { unary, type Method } from '../method.ts';

@@ -9,14 +9,16 @@ import {
   RangeRequest,
   RangeRequest_SortOrder as SortOrder,
   RangeRequest_SortTarget as SortTarget,
+  type RequestOp,
+  reserveLevels,
   type ResponseHeader,
-  type TxnResponse,
   TxnRequest,
+  type TxnResponse,
 } from '@quorate/protocol';
-import type { RequestOp } from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
 import { concurrencyFailure, type ConcurrencyErrorCode } from '../errors/error-table.ts';
 import { execute } from '../execute.ts';
+import { normalizeReserveMark } from '../kv/reserve-mark.ts';
 import { completeHeader, type Member } from '../member.ts';
 import { keyChanges, type Watching } from './key-changes.ts';
 import type { WaitingCall } from './waiting-call.ts';
@@ -144,7 +146,10 @@ export class OwnershipQueue {
     );
   }
 
-  async #transact(txn: TxnRequest, call: Call): Promise<TxnResponse> {
+  /** Locks and elections may use the whole reserve, so that they work in a full store. */
+  async #transact(request: TxnRequest, call: Call): Promise<TxnResponse> {
+    const txn = { ...request, reserveLevel: reserveLevels.whole };
+    normalizeReserveMark(this.#member, txn);
     return completeHeader(this.#member, (await execute(this.#member, { $case: 'txn', txn }, call)).txn);
   }
 

@@ -34,6 +34,9 @@ lease-exists | failed-precondition | etcdserver: lease already exists | none
 lease-ttl-too-large | out-of-range | etcdserver: too large lease TTL | none
 installing | unavailable | etcdserver: the member is installing a snapshot | none
 no-space | resource-exhausted | etcdserver: mvcc: database space exceeded | none
+quota-exceeded | failed-precondition | quorate: the write would exceed the quota of the prefix | none
+invalid-quota | invalid-argument | quorate: a quota needs a prefix of 1 to 256 bytes, and a limit of bytes or keys from 0 to 2^53 - 1 | none
+too-many-quotas | failed-precondition | quorate: a cluster can have at most 1024 quotas; remove one | none
 answer-too-large | resource-exhausted | quorate: the answer is too large; ask for less with a limit, or for keys only | none
 reads-too-much | resource-exhausted | quorate: the transaction compares or reads too many keys; use shorter ranges, or read outside of it | none
 answer-lost | resource-exhausted | quorate: the request has been executed, but its answer is too large to be given | unknown

@@ -1,5 +1,6 @@
-import { EngineError, StoreError, type StoreErrorCode } from '@quorate/kv';
+import { EngineError, QuotaExceeded, StoreError, type StoreErrorCode, toBytes } from '@quorate/kv';
 import { ReplicaError, type ReplicaErrorCode } from '@quorate/replica';
+import { printable } from '@quorate/text/printable';
 import { AuthenticationError, type AuthenticationErrorCode } from './authentication-error.ts';
 import { ApiError, type Outcome, type StatusName } from './api-error.ts';
 
@@ -27,6 +28,16 @@ export const storeErrors: Readonly<Record<StoreErrorCode, WireError>> = {
   'lease-ttl-too-large': refused('out-of-range', 'etcdserver: too large lease TTL'),
   installing: refused('unavailable', 'etcdserver: the member is installing a snapshot'),
   'no-space': refused('resource-exhausted', 'etcdserver: mvcc: database space exceeded'),
+  // Not `resource-exhausted`, which earlier clients take for an overload, and retry. The prefix follows this text.
+  'quota-exceeded': refused('failed-precondition', 'quorate: the write would exceed the quota of the prefix'),
+  'invalid-quota': refused(
+    'invalid-argument',
+    'quorate: a quota needs a prefix of 1 to 256 bytes, and a limit of bytes or keys from 0 to 2^53 - 1',
+  ),
+  'too-many-quotas': refused(
+    'failed-precondition',
+    'quorate: a cluster can have at most 1024 quotas; remove one',
+  ),
   // etcd has no such limit.
   'answer-too-large': refused(
     'resource-exhausted',
@@ -127,7 +138,7 @@ export const replicaErrors: Readonly<Record<ReplicaErrorCode, WireError>> = {
     'etcdserver: re-configuration failed due to not enough started members',
   ),
   'unhealthy-cluster': refused('unavailable', 'etcdserver: unhealthy cluster'),
-  // Clients fall back after this status, as they do with etcd and with earlier releases.
+  // Clients fall back after this status, as they do with etcd.
   'cluster-version-too-low': refused(
     'unimplemented',
     'quorate: the cluster version is too low for this; upgrade all members, then run "quorate cluster-version raise"',
@@ -208,6 +219,10 @@ export const streamErrors: Readonly<Record<StreamErrorCode, WireError>> = {
 /** Translates an error for the client. Returns null if it is a fault of the server. */
 export function toApiError(error: unknown): ApiError | null {
   if (error instanceof ApiError) return error;
+  if (error instanceof QuotaExceeded) {
+    const entry = storeErrors[error.code];
+    return fromTable({ ...entry, message: `${entry.message} "${printable(toBytes(error.prefix))}"` }, error);
+  }
   if (error instanceof StoreError) return fromTable(storeErrors[error.code], error);
   // An engine error stops the member, so the client should retry at another member.
   if (error instanceof EngineError) return fromTable({ ...replicaErrors.stopped, outcome: 'unknown' }, error);

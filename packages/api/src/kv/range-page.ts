@@ -1,4 +1,4 @@
-import { type Page, type PageBounds, pageOf } from '@quorate/kv/internal';
+import { type Page, type PageBounds, pageOf } from '@quorate/kv';
 import type { RangeRequest, RangeResponse } from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
 import { passedOn } from '@quorate/storage';

@@ -1,5 +1,4 @@
-import { isUnbounded } from '@quorate/kv';
-import { validateRange } from '@quorate/kv/internal';
+import { isUnbounded, validateRange } from '@quorate/kv';
 import {
   type KeyValue,
   type RangeRequest,

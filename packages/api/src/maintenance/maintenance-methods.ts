@@ -35,6 +35,7 @@ export const maintenanceMethods: readonly Method[] = [
     // Users may list alarms. The state machine lets only root raise or clear them.
     access: { ...user, takesAnyCertificate: true },
     metric: 'Alarm',
+    unraised: 'serves',
     routes: ['/v3/maintenance/alarm'],
     handle: async ({ member }, request, context) => {
       // The state machine knows only users, but any holder of a client certificate may list alarms. So the member lists
@@ -87,6 +88,7 @@ function status(member: Member) {
   const { leader, commitIndex, term, appliedIndex, memberId, configuration } = member.status();
   const { store } = member;
   const hungDisk = hungDiskProblem(member);
+  const { obstacle } = member.clusterVersion;
   return {
     header: headerAt(member, store.revision),
     version: etcdVersion,
@@ -99,6 +101,7 @@ function status(member: Member) {
     errors: [
       ...(leader === null ? [replicaErrors['no-leader'].message] : []),
       ...(hungDisk === null ? [] : [hungDisk]),
+      ...(obstacle === null ? [] : [obstacle]),
       ...store.alarms().map(describeAlarm),
       ...staleMessages(store),
     ],

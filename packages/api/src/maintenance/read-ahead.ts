@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { type File, type FileSystem, StorageError } from '@quorate/storage';
-import { crc32 } from '@quorate/storage/internal';
+import { crc32, type File, type FileSystem, StorageError } from '@quorate/storage';
 import { ApiError } from '../errors/api-error.ts';
 
 /** A directory whose `.tmp` files are removed at startup. */

@@ -76,7 +76,7 @@ export const snapshotMethods: readonly Method<SnapshotParts>[] = [
   }),
 ];
 
-/** Compares only the first word of the user agent, because in the first release grpc-js appended its own name. */
+/** Compares only the first word of the user agent, because a gRPC library may append its own name. */
 function isOwnClient(context: StreamContext): boolean {
   return context.metadata('user-agent')?.split(' ')[0] === 'quorate-client';
 }

@@ -29,7 +29,7 @@ export function checkExpectedCluster(member: Member, caller: Pick<IncomingCall, 
   // Clients that do not ask for the history id cannot parse a message that contains it.
   const own = describe(clusterId.toString(16), history === null ? undefined : historyId?.toString(16));
   const expected = describe(cluster, namesTimeline ? history : undefined);
-  const origin = describeOrigin(member.restoredFrom ?? null, isSameCluster, leader !== null);
+  const origin = describeOrigin(member.restoredFrom, isSameCluster, leader !== null);
   const message = `quorate: the member belongs to cluster ${own}, not to ${expected}${origin}`;
   throw new ApiError('unavailable', message, 'none');
 }

@@ -8,7 +8,9 @@ import { FairPool } from '../calls/fair-pool.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 
 export type ReadyGateOptions = {
-  readonly member: Pick<Replica, 'status' | 'isIsolated'>;
+  readonly member: Pick<Replica, 'status' | 'isIsolated'> & {
+    readonly clusterVersion: Pick<Replica['clusterVersion'], 'obstacle'>;
+  };
   readonly clock: Clock;
   /** The maximum number of waiting calls, streams and connections, for all clients together. */
   readonly waitingMax: number;
@@ -32,8 +34,8 @@ const waitMaxMs = 60_000;
 /** Long enough for a client to connect to another member, and below the one-second timeout of a Kubernetes probe. */
 const connectionWaitMs = 500;
 
-/** How often the gate checks whether the member has become isolated, while something waits. */
-const isolationCheckMs = 250;
+/** How often the gate checks whether the member needs an operator, while something waits. */
+const operatorCheckMs = 250;
 
 /**
  * A new watch waits up to this many times `leaderStreamWaitMs` for an election to end. A leadership transfer takes far
@@ -56,7 +58,7 @@ export class ReadyGate {
   readonly #clock: Clock;
   readonly #shares: FairPool;
   readonly #waiting = new Set<EndWait>();
-  #isolationTimer: Timer | null = null;
+  #checkTimer: Timer | null = null;
   #isOpen = false;
 
   constructor({ member, clock, waitingMax }: ReadyGateOptions) {
@@ -65,9 +67,14 @@ export class ReadyGate {
     this.#shares = new FairPool({ size: waitingMax, connectionParts: 16 });
   }
 
-  /** The gate is open at an isolated member, which cannot get ready before an operator has cleared the alarm. */
+  /** The gate is open at a member that cannot get ready without an operator, whose calls must pass. */
   get isClosed(): boolean {
-    return !this.#isOpen && !this.#member.isIsolated;
+    return !this.#isOpen && !this.#needsOperator;
+  }
+
+  /** Whether an alarm isolates the member, or other members prevent the raise of the cluster version that it needs. */
+  get #needsOperator(): boolean {
+    return this.#member.isIsolated || this.#member.clusterVersion.obstacle !== null;
   }
 
   /** Whether a call or a stream must wait now. */
@@ -132,16 +139,16 @@ export class ReadyGate {
   }
 
   #endAll(failure: ApiError | null): void {
-    this.#isolationTimer?.cancel();
-    this.#isolationTimer = null;
+    this.#checkTimer?.cancel();
+    this.#checkTimer = null;
     for (const end of this.#waiting) end(failure);
   }
 
-  #watchIsolation(): void {
-    this.#isolationTimer ??= this.#clock.setTimer(isolationCheckMs, () => {
-      this.#isolationTimer = null;
-      if (this.#member.isIsolated) this.#endAll(null);
-      else if (this.#waiting.size > 0) this.#watchIsolation();
+  #checkLater(): void {
+    this.#checkTimer ??= this.#clock.setTimer(operatorCheckMs, () => {
+      this.#checkTimer = null;
+      if (this.#needsOperator) this.#endAll(null);
+      else if (this.#waiting.size > 0) this.#checkLater();
     });
   }
 
@@ -153,7 +160,7 @@ export class ReadyGate {
     const timer = this.#clock.setTimer(Math.min(Math.max(0, waitMs), timerMaxMs), () => end(late()));
     signal.addEventListener('abort', cancel, { once: true });
     this.#waiting.add(end);
-    this.#watchIsolation();
+    this.#checkLater();
     const failure = await promise;
     this.#waiting.delete(end);
     signal.removeEventListener('abort', cancel);

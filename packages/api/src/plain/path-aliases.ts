@@ -13,8 +13,6 @@ const aliases = new Map<string, Alias>([
   ['/kv-watch', { parameters: ['key', 'prefix', 'after'], flags: ['watch'] }],
 ]);
 
-export const aliasPaths: readonly string[] = [...aliases.keys()];
-
 /** Whether `PlainRoutes` answers this path. `path` must not include the query. */
 export function isPathOfKeys(path: string): boolean {
   return path.startsWith(keysPath) || aliases.has(path);

@@ -1,3 +1,4 @@
+import { QuotaExceeded } from '@quorate/kv';
 import { ApiError } from '../errors/api-error.ts';
 import { AuthenticationError } from '../errors/authentication-error.ts';
 import { authErrors, replicaErrors, storeErrors } from '../errors/error-table.ts';
@@ -41,7 +42,9 @@ const translations = new Map<string, readonly [status: number, message?: string]
 /** The status and the JSON with which a failure is answered. */
 export function plainFailureOf(error: ApiError): { readonly status: number; readonly json: string } {
   const usual = error instanceof Refusal ? error.httpStatus : httpStatuses[error.status];
-  const [status, message = error.message] = translations.get(error.message) ?? [usual];
+  const [status, message = error.message] = translations.get(error.message) ?? [
+    error.cause instanceof QuotaExceeded ? 507 : usual,
+  ];
   return { status, json: JSON.stringify({ error: message }) };
 }
 

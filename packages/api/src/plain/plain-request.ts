@@ -1,11 +1,11 @@
-import { nearestName, parseDuration } from '@quorate/protocol/internal';
+import { nearestName, parseDuration } from '@quorate/text';
 import { unknownPageMessage } from '../kv/range-page.ts';
 import { Refusal } from './plain-failure.ts';
 import { headerOf, type PlainMessage } from './plain-message.ts';
 import { type Preconditions, preconditionsOf, unconditional } from './preconditions.ts';
 
 export const keysPath = '/kv/';
-export const keyMethods: readonly string[] = ['GET', 'HEAD', 'PUT', 'POST', 'DELETE'];
+const keyMethods: readonly string[] = ['GET', 'HEAD', 'PUT', 'POST', 'DELETE'];
 
 const parametersOf = {
   get: ['prefix', 'watch'],
@@ -80,7 +80,7 @@ export function parseRequest(message: PlainMessage): PlainRequest {
 
 /**
  * The value of `page` that continues a list after `lastKey`: `REVISION.KEY`, or `REVISION~POSITION` for a key that is too long
- * for a URL. Members of release 0.3.0 know only the first form, and may get the next request during an upgrade.
+ * for a URL.
  */
 export function pageAfter(lastKey: Uint8Array, revision: number, lastPosition?: number): string {
   if (lastPosition !== undefined && lastKey.length > spelledKeyMaxBytes) return `${revision}~${lastPosition}`;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemberState } from '@quorate/protocol';
-import { PeerCallError, type PeerRequest, type ResponseTo } from '@quorate/replica';
+import { type PeerRequest, type ResponseTo } from '@quorate/replica';
 import { ManualClock } from '@quorate/replica/testing';
 import { SoloMember } from '../testing/solo-member.ts';
 import { ClusterReports } from './cluster-reports.ts';
@@ -26,15 +26,7 @@ async function report(answer: () => Promise<unknown>) {
 test('a peer speaks for itself', async () => {
   const state = MemberState.create({ version: 'other', term: 7 });
   const peer = await report(async () => ({ type: 'report', state }));
-  assert.deepEqual([peer?.state, peer?.problem, peer?.isOlderRelease], [state, '', false]);
-});
-
-test('a peer of an older release is no failure', async () => {
-  const refusal = { code: 'unsupported-request', message: 'unknown' };
-  const peer = await report(async () => {
-    throw new PeerCallError('refused', 'the peer refused', refusal);
-  });
-  assert.deepEqual([peer?.state, peer?.isOlderRelease], [undefined, true]);
+  assert.deepEqual([peer?.state, peer?.problem], [state, '']);
 });
 
 test('a fault of the program is not hidden', async () => {

@@ -17,7 +17,7 @@ export type ClusterReportsOptions = {
 /** The time that a peer has to answer, in milliseconds. */
 const answerMaxMs = 2_000;
 
-type Answer = Pick<MemberReport, 'state' | 'problem' | 'isOlderRelease'>;
+type Answer = Pick<MemberReport, 'state' | 'problem'>;
 
 /** Reports on all members of the cluster. */
 export class ClusterReports {
@@ -57,16 +57,13 @@ export class ClusterReports {
 
   async #ask(id: MemberId, samples: number, call: Call): Promise<Answer> {
     const { member, own } = this.#options;
-    const answered = { problem: '', isOlderRelease: false };
     try {
-      if (id === member.status().memberId) return { ...answered, state: await own.state(samples) };
+      if (id === member.status().memberId) return { problem: '', state: await own.state(samples) };
       const { state } = await member.callPeer(id, { type: 'report', samples }, call);
-      return { ...answered, state };
+      return { problem: '', state };
     } catch (error) {
       if (!(error instanceof PeerCallError) && !(error instanceof ReplicaError)) throw error;
-      const isOlderRelease = error instanceof PeerCallError && error.refusal?.code === 'unsupported-request';
-      const problem = isOlderRelease ? 'its release makes no reports' : error.message;
-      return { state: undefined, problem, isOlderRelease };
+      return { state: undefined, problem: error.message };
     }
   }
 }

@@ -1,4 +1,4 @@
-import type { Stage } from '@quorate/replica/internal';
+import type { Stage } from '@quorate/replica';
 
 /** The requests of the last minute. */
 export type RequestSummary = {

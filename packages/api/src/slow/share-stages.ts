@@ -1,5 +1,4 @@
-import type { Call } from '@quorate/replica';
-import type { CallStages } from '@quorate/replica/internal';
+import type { Call, CallStages } from '@quorate/replica';
 
 type TimedCall = Call & { stages?: CallStages | undefined };
 

@@ -1,5 +1,4 @@
-import type { Clock, Logger, Timer } from '@quorate/replica';
-import type { Stage, StageTimes } from '@quorate/replica/internal';
+import type { Clock, Logger, Stage, StageTimes, Timer } from '@quorate/replica';
 
 /** What the log says about a slow request. It contains no data that a client has sent. */
 export type SlowRequest = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { kvService, PutRequest } from '@quorate/protocol';
-import type { Stage } from '@quorate/replica/internal';
+import type { Stage } from '@quorate/replica';
 import { ManualClock } from '@quorate/replica/testing';
 import { Api } from '../api.ts';
 import { declarations } from '../declarations.ts';

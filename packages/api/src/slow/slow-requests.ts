@@ -1,11 +1,13 @@
-import type { Clock, Logger, Replica } from '@quorate/replica';
 import {
   CallStages,
+  type Clock,
+  type Logger,
   LoopStalls,
+  type Replica,
   type Stage,
   type StageSources,
   type StageTimes,
-} from '@quorate/replica/internal';
+} from '@quorate/replica';
 import type { Connection } from '../calls/fair-pool.ts';
 import { RecentRequests, type RequestSummary } from './recent-requests.ts';
 import { SlowLog } from './slow-log.ts';

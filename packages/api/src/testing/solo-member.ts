@@ -1,18 +1,21 @@
 import { randomInt } from 'node:crypto';
 import {
   type ApplyResult,
+  clusterVersionMax,
   type CommandBody,
   type CommandResponse,
   encodeCommand,
   MemoryEngine,
   Store,
 } from '@quorate/kv';
-import { clusterVersionMax } from '@quorate/kv/internal';
 import type { DurableWrite } from '@quorate/protocol';
 import { type Entry, type MemberId, toLogIndex, toMemberId, toTerm } from '@quorate/raft';
 import {
   type Call,
+  type CancelSignal,
   type Clock,
+  defaultVersionPolicy,
+  LargestPrefixes,
   type LeaseDriver,
   LeaseService,
   type MembershipChange,
@@ -22,9 +25,7 @@ import {
   type ReplicaStatus,
   type SessionDriver,
   SessionService,
-  type CancelSignal,
 } from '@quorate/replica';
-import { defaultVersionPolicy, LargestPrefixes } from '@quorate/replica/internal';
 import type { Member } from '../member.ts';
 import { RecordingLogger } from './recording-logger.ts';
 
@@ -47,7 +48,9 @@ export class SoloMember implements Member {
   clusterVersion: Member['clusterVersion'] = {
     current: clusterVersionMax,
     policy: defaultVersionPolicy,
-    allows: () => true,
+    isServed: true,
+    obstacle: null,
+    raiseBeforeServing: async () => undefined,
     members: async () => [
       { id: this.id, announced: { release: 'test', versionMax: clusterVersionMax, isHolding: false } },
     ],

@@ -1,4 +1,4 @@
-import type { ChangeSpan, EventsNotice } from '@quorate/kv/internal';
+import type { ChangeSpan, EventsNotice } from '@quorate/kv';
 import type { WatchFormat } from '../calls/watch-format.ts';
 import { pieceMaxBytes, WatchPiece } from './watch-piece.ts';
 import { eventsResponse, type MakeHeader, responseHead } from './watch-responses.ts';

@@ -1,5 +1,4 @@
-import type { WatchStream } from '@quorate/kv';
-import { ChangeSpan, type EventsNotice, type NoticeQueue, queueOf } from '@quorate/kv/internal';
+import { ChangeSpan, type EventsNotice, type NoticeQueue, queueOf, type WatchStream } from '@quorate/kv';
 import { JoinedMessages, type WatchCreateRequest, type WatchRequest, watchService } from '@quorate/protocol';
 import type { Random, Timer } from '@quorate/replica';
 import type { Auditor } from '../audit/audit-event.ts';

@@ -1,5 +1,4 @@
-import type { WatchRefusal } from '@quorate/kv';
-import type { EventsNotice, QueuedNotice, SharedEvents } from '@quorate/kv/internal';
+import type { EventsNotice, QueuedNotice, SharedEvents, WatchRefusal } from '@quorate/kv';
 import { BinaryWriter, type Event, type ResponseHeader, WatchResponse } from '@quorate/protocol';
 import type { WatchFormat } from '../calls/watch-format.ts';
 import { storeErrors } from '../errors/error-table.ts';

@@ -1,8 +1,15 @@
 import assert from 'node:assert/strict';
-import type { Fact, Lease, PositionedRecord } from '@quorate/kv';
-import { AuthTable, decodeHeader, decodeState, LeaseTable, SnapshotDecoder } from '@quorate/kv/internal';
-import { BinaryWriter, KeyValue } from '@quorate/protocol';
-import { isOwnershipLease } from '@quorate/protocol/internal';
+import {
+  AuthTable,
+  decodeHeader,
+  decodeState,
+  type Fact,
+  type Lease,
+  LeaseTable,
+  type PositionedRecord,
+  SnapshotDecoder,
+} from '@quorate/kv';
+import { BinaryWriter, isOwnershipLease, KeyValue } from '@quorate/protocol';
 import { passedOn } from '@quorate/storage';
 import { BboltWriter } from './bbolt-writer.ts';
 import { bucketNames, metaKeys, revisionKey } from './etcd-layout.ts';
@@ -31,7 +38,11 @@ export type ExportReport = {
   readonly isAuthEnabled: boolean;
   /** The users who need a new password in etcd. */
   readonly lostPasswords: readonly string[];
-  readonly leftOut: { readonly clientSessions: number; readonly hasAlarms: boolean };
+  readonly leftOut: {
+    readonly clientSessions: number;
+    readonly hasAlarms: boolean;
+    readonly hasQuotas: boolean;
+  };
 };
 
 /** The most rows of leases, users or roles in one step. */
@@ -139,6 +150,7 @@ class Metadata {
     // etcd does not store its revision. It takes the greatest of these three.
     const isNewlyCompacted = revision > Math.max(1, lastRowRevision, compactedRevision);
     const hasAlarms = this.#facts.some(({ name, content }) => name === 'alarms' && content.length > 0);
+    const hasQuotas = this.#facts.some(({ name }) => name.startsWith('quota/'));
     return {
       revision,
       compactedRevision: isNewlyCompacted ? revision : compactedRevision,
@@ -148,7 +160,7 @@ class Metadata {
       roles: table.roles.size,
       isAuthEnabled: table.isEnabled && !disableAuth,
       lostPasswords: usersWithLostPassword(table),
-      leftOut: { clientSessions: this.#sessions, hasAlarms },
+      leftOut: { clientSessions: this.#sessions, hasAlarms, hasQuotas },
     };
   }
 }

@@ -1,14 +1,17 @@
-import type { Fact, Lease, PositionedRecord, SnapshotSummary } from '@quorate/kv';
 import {
   bcryptVersion,
   encodeState,
   endChunk,
+  type Fact,
   firstFormatVersion,
+  type Lease,
   LeaseTable,
   metadataChunks,
+  type PositionedRecord,
   recordChunks,
+  type SnapshotSummary,
   startChunk,
-} from '@quorate/kv/internal';
+} from '@quorate/kv';
 import type { FileSystem } from '@quorate/storage';
 import { BboltFile } from './bbolt-file.ts';
 import { EtcdBuckets } from './etcd-buckets.ts';

@@ -14,12 +14,12 @@ import {
   AuthUserAddRequest,
   CompactionRequest,
   DeleteRangeRequest,
+  ownershipLeaseId,
   PutRequest,
   RangeRequest,
   type RequestOp,
   TxnRequest,
 } from '@quorate/protocol';
-import { ownershipLeaseId } from '@quorate/protocol/internal';
 import { seededRandom } from '@quorate/raft/testing';
 import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
 import { etcdDatabasePages } from './export-stream.ts';
@@ -230,7 +230,10 @@ test('a scrypt password is left out and named, and etcd will take a new one', as
   source.addUser('cert', '');
   source.apply({ $case: 'openSession', openSession: { id: 1n, idleMs: 60_000 } });
   const { lostPasswords, leftOut } = await source.export();
-  assert.deepEqual([lostPasswords, leftOut], [['ada'], { clientSessions: 1, hasAlarms: false }]);
+  assert.deepEqual(
+    [lostPasswords, leftOut],
+    [['ada'], { clientSessions: 1, hasAlarms: false, hasQuotas: false }],
+  );
   const users = (await source.values('authUsers')).map((value) => auth.User.decode(value));
   assert.deepEqual(
     users.map(({ password, options, roles }) => [

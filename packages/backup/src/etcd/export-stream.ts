@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { advice, flags, logged } from '@quorate/protocol/internal';
+import { advice, flags, logged } from '@quorate/text';
 import { EtcdExport } from './etcd-export.ts';
 
 /** The most users that a line of the log names. */

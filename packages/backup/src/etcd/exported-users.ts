@@ -1,4 +1,4 @@
-import { type AuthTable, bcryptCostOf } from '@quorate/kv/internal';
+import { type AuthTable, bcryptCostOf } from '@quorate/kv';
 import { auth } from '@quorate/protocol';
 import type { BboltWriter } from './bbolt-writer.ts';
 import { authKeys, bucketNames } from './etcd-layout.ts';

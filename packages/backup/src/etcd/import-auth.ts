@@ -1,6 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { type Permissions, StoreError } from '@quorate/kv';
-import { AuthTable } from '@quorate/kv/internal';
+import { AuthTable, type Permissions, StoreError } from '@quorate/kv';
 import { auth } from '@quorate/protocol';
 import type { EtcdBuckets } from './etcd-buckets.ts';
 import { unfitEtcdFile } from './etcd-file-errors.ts';

@@ -1,5 +1,4 @@
-import { type PositionedRecord, toKey } from '@quorate/kv';
-import { encodeHeader, KeyTable, noRow } from '@quorate/kv/internal';
+import { encodeHeader, KeyTable, noRow, type PositionedRecord, toKey } from '@quorate/kv';
 import { KeyValue, WireError } from '@quorate/protocol';
 import type { BboltFile } from './bbolt-file.ts';
 import type { BboltRow } from './bbolt-reader.ts';

@@ -1,4 +1,4 @@
-import { LeaseTable, leaseTtlMaxSeconds } from '@quorate/kv/internal';
+import { LeaseTable, leaseTtlMaxSeconds } from '@quorate/kv';
 import { BinaryReader } from '@quorate/protocol';
 import type { EtcdBuckets } from './etcd-buckets.ts';
 import { bucketNames } from './etcd-layout.ts';

@@ -1,6 +1,5 @@
-import { bcryptCostOf, type StoreAuth } from '@quorate/kv/internal';
-import { AlarmMember, AlarmType } from '@quorate/protocol';
-import { bcryptCostMax } from '@quorate/protocol/internal';
+import { bcryptCostOf, type StoreAuth } from '@quorate/kv';
+import { AlarmMember, AlarmType, bcryptCostMax } from '@quorate/protocol';
 import type { EtcdBuckets } from './etcd-buckets.ts';
 import { bucketNames } from './etcd-layout.ts';
 import type { HistoryFigures } from './import-history.ts';

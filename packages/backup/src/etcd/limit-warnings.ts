@@ -1,10 +1,5 @@
-import {
-  type Advice,
-  advice,
-  flag,
-  quotaDefaultBytes,
-  requestDefaultMaxBytes,
-} from '@quorate/protocol/internal';
+import { type Advice, advice, flag } from '@quorate/text';
+import { quotaDefaultBytes, requestDefaultMaxBytes } from '@quorate/protocol';
 
 type Sizes = {
   readonly largestKeyBytes: number;

@@ -1,4 +1,4 @@
-import { carryAdvice, type Wording } from '@quorate/protocol/internal';
+import { carryAdvice, type Wording } from '@quorate/text';
 
 /**
  * - `damaged`: an object is cut, altered, or under another name than it was written with.

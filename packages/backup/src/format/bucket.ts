@@ -1,4 +1,4 @@
-import { carryAdvice, type Wording } from '@quorate/protocol/internal';
+import { carryAdvice, type Wording } from '@quorate/text';
 
 /**
  * Where backups are kept: objects that are written once and never changed.

@@ -1,4 +1,4 @@
-import { crc32 } from '@quorate/storage/internal';
+import { crc32 } from '@quorate/storage';
 
 /** One timeline of one cluster. */
 export type ChainId = {

@@ -1,7 +1,6 @@
-import { decodeCommand, type DecodedCommand, isAuthChange, type StoreEntry } from '@quorate/kv';
-import { timestampIn } from '@quorate/kv/internal';
+import { decodeCommand, type DecodedCommand, isAuthChange, type StoreEntry, timestampIn } from '@quorate/kv';
 import { assert, type Entry } from '@quorate/raft';
-import { crc32 } from '@quorate/storage/internal';
+import { crc32 } from '@quorate/storage';
 import { BackupError, damagedObject } from './backup-error.ts';
 import type { Bucket } from './bucket.ts';
 import {

@@ -1,3 +1,4 @@
+import { notUtf8 } from '@quorate/text';
 import { BucketError } from '../format/bucket.ts';
 
 /** The settings of one profile, under the names of their variables: `region` is `AWS_REGION`. */
@@ -83,6 +84,7 @@ function parseSections(text: string, source: string): Sections {
     const value = unquoted(rest);
     if (name === null && value === '') parent = { prefix: `${written}_`, indent };
     if (name === null) continue;
+    if (value.includes('\ufffd')) throw denied(`line ${index + 1} of ${source} ${notUtf8}`);
     const settings = sections.get(section) ?? new Map<string, string>();
     // Of other settings the last counts, as in a shell.
     if (/ACCESS_KEY|SESSION_TOKEN|^AWS_ENDPOINT_URL/.test(name) && (settings.get(name) ?? value) !== value) {

@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import { decoderFor } from '@quorate/text';
 import { BackupError } from '../format/backup-error.ts';
 
 const keyMinBytes = 32;
@@ -14,7 +15,7 @@ export function parseBackupKey(content: Uint8Array, path: string): Uint8Array {
   const refuse = (problem: string): BackupError =>
     new BackupError('key', `the key file ${path} ${problem}. Make a key with: openssl rand -hex 32 > FILE`);
   const bytes = Buffer.from(content);
-  const text = textOf(bytes);
+  const text = decoderFor(bytes).decode(bytes);
   const isRaw = bytes.length === keyMinBytes && !isUtf8(bytes) && !/^[ -~\s]*$/.test(text);
   const lines = text
     .split(/[\r\n]/)
@@ -30,15 +31,6 @@ export function parseBackupKey(content: Uint8Array, path: string): Uint8Array {
     throw refuse('holds a key that is not random');
   }
   return key;
-}
-
-/** Windows PowerShell's `>` writes UTF-16. `trim` removes a byte order mark. */
-function textOf(bytes: Buffer): string {
-  if (bytes.length % 2 === 0 && bytes.length >= 2) {
-    if (bytes.readUInt16LE() === 0xfeff) return bytes.toString('utf16le');
-    if (bytes.readUInt16BE() === 0xfeff) return Buffer.from(bytes).swap16().toString('utf16le');
-  }
-  return bytes.toString();
 }
 
 function decode(text: string): Buffer | null {

@@ -1,7 +1,7 @@
 import { isAbsolute } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { advice, flag, MalformedValue } from '@quorate/protocol/internal';
-import { isError } from '@quorate/protocol/internal/realms';
+import { advice, flag, MalformedValue } from '@quorate/text';
+import { isError } from '@quorate/protocol/realms';
 
 /** How to reach an S3 bucket. A folder needs none of it. */
 export interface BucketOptions {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { EngineError } from '@quorate/kv';
-import { StoreOwner } from '@quorate/storage/internal/owner';
+import { StoreOwner } from '@quorate/storage/owner';
 import { type Scratch, scratchPrefix } from '../reader/scratch-store.ts';
 
 /** An engine in a new folder, in the data directory of a restore or else among the temporary files. Rejects with an EngineError. */

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { openFile } from '@quorate/protocol/internal';
-import { isBytes } from '@quorate/protocol/internal/realms';
-import { diskErrorCode } from '@quorate/storage/internal';
-import type { StoreOwner } from '@quorate/storage/internal/owner';
+import { openFile } from '@quorate/protocol/runtime';
+import { isBytes } from '@quorate/protocol/realms';
+import { diskErrorCode } from '@quorate/storage';
+import type { StoreOwner } from '@quorate/storage/owner';
 import { NodeFileSystem } from '@quorate/storage/node';
 import {
   assertObjectName,

@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import { diskErrorCode } from '@quorate/storage/internal';
+import { diskErrorCode } from '@quorate/storage';
 import { BackupError } from '../format/backup-error.ts';
 import { parseBackupKey } from './backup-key.ts';
 

@@ -1,5 +1,6 @@
-import { advice, adviceOf, importOnce, MalformedValue } from '@quorate/protocol/internal';
-import type { StoreOwner } from '@quorate/storage/internal/owner';
+import { advice, adviceOf, MalformedValue } from '@quorate/text';
+import { importOnce } from '@quorate/protocol/runtime';
+import type { StoreOwner } from '@quorate/storage/owner';
 import { systemClock, systemRandom } from './clock.ts';
 import { type Bucket, BucketError } from '../format/bucket.ts';
 import { type BucketLocation, type BucketOptions, parseBucketUrl } from './bucket-url.ts';

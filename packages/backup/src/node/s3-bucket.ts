@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { isBytes } from '@quorate/protocol/internal/realms';
+import { isBytes } from '@quorate/protocol/realms';
 import type { Clock, Random } from './clock.ts';
 import {
   assertObjectName,

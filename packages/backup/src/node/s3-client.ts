@@ -2,7 +2,7 @@ import { createHash, getFips } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import type { Clock, Random } from './clock.ts';
 import { AwsV4Signer } from 'aws4fetch';
-import { advice, flag, type Wording } from '@quorate/protocol/internal';
+import { advice, flag, type Wording } from '@quorate/text';
 import { BucketError } from '../format/bucket.ts';
 import { isS3Region } from './bucket-url.ts';
 import { HttpExchange, type HttpResponse, timedOut } from './http-exchange.ts';

@@ -1,5 +1,5 @@
-import { advice, flag, type Wording } from '@quorate/protocol/internal';
-import { isError } from '@quorate/protocol/internal/realms';
+import { advice, flag, type Wording } from '@quorate/text';
+import { isError } from '@quorate/protocol/realms';
 import { BucketError, type BucketErrorCode } from '../format/bucket.ts';
 import type { S3Keys } from './s3-keys.ts';
 import type { S3Settings } from './s3-settings.ts';

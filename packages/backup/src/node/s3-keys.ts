@@ -1,6 +1,8 @@
 import { readFile, stat } from 'node:fs/promises';
-import { decodeTextFile } from '@quorate/protocol/internal';
-import { diskErrorCode } from '@quorate/storage/internal';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { decodeTextFile } from '@quorate/text';
+import { diskErrorCode } from '@quorate/storage';
 import { BucketError } from '../format/bucket.ts';
 import { type Profile, parseProfile } from './aws-file.ts';
 
@@ -63,17 +65,22 @@ const explanations: Readonly<Record<string, string>> = {
   EISDIR: 'it is a directory',
 };
 
-/** Reads a small file of text. Fails with `denied`. */
+/** Reads a small file of text. As in AWS's tools, a leading `~/` means the home directory. Fails with `denied`. */
 export async function readSettingsFile(
   what: string,
   path: string,
 ): Promise<{ text: string; isRegular: boolean }> {
   try {
-    const stats = await stat(path);
+    const file = path.startsWith('~/') ? join(homedir(), path.slice(2)) : path;
+    const stats = await stat(file);
     if (stats.size > fileMaxBytes || stats.isCharacterDevice()) {
       throw denied(`the ${what} ${path} is no small file of text; check the path`);
     }
-    return { text: decodeTextFile(await readFile(path)).text, isRegular: stats.isFile() };
+    const text = decodeTextFile(await readFile(file), {
+      refuse: (problem) => denied(`the ${what} ${path} ${problem}`),
+      allowsInvalidBytes: true,
+    });
+    return { text, isRegular: stats.isFile() };
   } catch (error) {
     const code = diskErrorCode(error);
     if (code === null || error instanceof BucketError) throw error;

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
-import { importOnce } from '@quorate/protocol/internal';
-import { isError } from '@quorate/protocol/internal/realms';
+import { importOnce } from '@quorate/protocol/runtime';
+import { isError } from '@quorate/protocol/realms';
 import { BucketError } from '../format/bucket.ts';
 import type { Clock } from './clock.ts';
 import { HttpExchange, type HttpRoute } from './http-exchange.ts';

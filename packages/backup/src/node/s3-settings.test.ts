@@ -116,3 +116,37 @@ test('no setting of a credentials file is dropped silently', async (context) => 
   await read(`endpoint_url = ${own}`);
   await assert.rejects(keySource.replace(await keySource.current(undefined), ''), /another endpoint now/);
 });
+
+test("a region leads to the domain of its partition, whose STS takes a pod's token", async () => {
+  const role = { AWS_ROLE_ARN: 'arn', AWS_WEB_IDENTITY_TOKEN_FILE: 'token' };
+  for (const [region, domain] of [
+    ['eu-central-1', 'amazonaws.com'],
+    ['us-gov-west-1', 'amazonaws.com'],
+    ['eusc-de-east-1', 'amazonaws.eu'],
+    ['eu-isoe-west-1', 'cloud.adc-e.uk'],
+    ['us-iso-east-1', 'c2s.ic.gov'],
+    ['us-isob-east-1', 'sc2s.sgov.gov'],
+    ['us-isof-south-1', 'csp.hci.ic.gov'],
+  ] as const) {
+    const host = `s3.${region}.${domain}`;
+    assert.equal(new URL(await urlOf('b', { region })).host, `b.${host}`);
+    assert.equal(new URL(await urlOf('b', { region, endpoint: host, environment: role })).host, host);
+  }
+});
+
+test('a variable may name a file below ~/', async (context) => {
+  const home = await mkdtemp(join(tmpdir(), 'quorate-home-'));
+  context.after(async () => rm(home, { recursive: true }));
+  const name = process.platform === 'win32' ? 'USERPROFILE' : 'HOME';
+  const before = process.env[name];
+  context.after(() => (before === undefined ? delete process.env[name] : (process.env[name] = before)));
+  process.env[name] = home;
+  await writeFile(join(home, 'config'), '[default]\nendpoint_url = http://127.0.0.1:1');
+  await writeFile(join(home, 'keys'), '[default]\naws_access_key_id = id\naws_secret_access_key = hunter2');
+  const files = { AWS_CONFIG_FILE: '~/config', AWS_SHARED_CREDENTIALS_FILE: '~/keys' };
+  assert.equal(new URL(await urlOf('b', { environment: files })).host, '127.0.0.1:1');
+  await assert.rejects(
+    urlOf('b', { environment: { ...files, AWS_CA_BUNDLE: '~/keys' } }),
+    /has no certificate/,
+  );
+});

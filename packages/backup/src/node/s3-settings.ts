@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { advice, flag, MalformedValue } from '@quorate/protocol/internal';
+import { advice, flag, MalformedValue } from '@quorate/text';
 import { BucketError } from '../format/bucket.ts';
 import { type BucketLocation, type BucketOptions, parseS3Endpoint, parseS3Region } from './bucket-url.ts';
 import { parseProfile } from './aws-file.ts';
@@ -32,6 +32,17 @@ export interface S3Settings extends HttpRoute {
 }
 
 const endpointNames = ['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL'];
+
+/** The domain of each partition of AWS, by the prefix of its regions. The last row matches all other regions. */
+const amazonDomains: readonly (readonly [prefix: string, domain: string])[] = [
+  ['cn-', 'amazonaws.com.cn'],
+  ['eusc-', 'amazonaws.eu'],
+  ['eu-isoe-', 'cloud.adc-e.uk'],
+  ['us-iso-', 'c2s.ic.gov'],
+  ['us-isob-', 'sc2s.sgov.gov'],
+  ['us-isof-', 'csp.hci.ic.gov'],
+  ['', 'amazonaws.com'],
+];
 
 /** Completes the options from the variables and from the files that they name. Fails with `denied`. */
 export async function readS3Settings(
@@ -184,7 +195,8 @@ function parseAddressing(text: string): 'path' | 'host' | null {
 function stsEndpoint(variables: S3Variables, s3: URL | null, region: string): URL {
   const named = variables.first(parseS3Endpoint, undefined, ['AWS_ENDPOINT_URL_STS', 'AWS_ENDPOINT_URL']);
   if (named !== null) return named;
-  if (s3 === null || /\.amazonaws\.com(?:\.cn)?$/.test(s3.hostname)) return amazonEndpoint('sts', region);
+  if (s3 === null || amazonDomains.some(([, domain]) => s3.hostname.endsWith(`.${domain}`)))
+    return amazonEndpoint('sts', region);
   throw new BucketError(
     'denied',
     `a role for ${s3.origin} needs AWS_ENDPOINT_URL_STS: the server that issues its keys`,
@@ -192,7 +204,8 @@ function stsEndpoint(variables: S3Variables, s3: URL | null, region: string): UR
 }
 
 function amazonEndpoint(service: 's3' | 'sts', region: string): URL {
-  return new URL(`https://${service}.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`);
+  const domain = amazonDomains.find(([prefix]) => region.startsWith(prefix))?.[1];
+  return new URL(`https://${service}.${region}.${domain}`);
 }
 
 /** The URL of an object, or of the bucket if `key` is empty. */

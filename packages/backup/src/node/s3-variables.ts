@@ -1,4 +1,4 @@
-import { advice, adviceOf, flag, MalformedValue } from '@quorate/protocol/internal';
+import { advice, adviceOf, flag, MalformedValue } from '@quorate/text';
 import { BucketError } from '../format/bucket.ts';
 import type { Profile } from './aws-file.ts';
 import type { Variables } from './s3-keys.ts';

@@ -1,7 +1,7 @@
 import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } from 'node:crypto';
 import { promisify } from 'node:util';
 import { brotliCompress, brotliDecompress, constants, crc32 } from 'node:zlib';
-import { isBytes } from '@quorate/protocol/internal/realms';
+import { isBytes } from '@quorate/protocol/realms';
 import { BackupError, damagedObject } from '../format/backup-error.ts';
 import type { ObjectContent } from '../format/bucket.ts';
 import type { Sealer } from '../format/sealer.ts';

@@ -1,4 +1,4 @@
-import { advice, adviceOf, joinAdvice, type Wording } from '@quorate/protocol/internal';
+import { advice, adviceOf, joinAdvice, type Wording } from '@quorate/text';
 import { BackupError } from '../format/backup-error.ts';
 import type { Catalog, Chain } from '../format/catalog.ts';
 import type { BackupObject, ChainPoint } from '../format/object-name.ts';

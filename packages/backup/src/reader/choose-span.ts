@@ -1,4 +1,4 @@
-import { type Advice, advice, flag, flags } from '@quorate/protocol/internal';
+import { type Advice, advice, flag, flags } from '@quorate/text';
 import { BackupError } from '../format/backup-error.ts';
 import type { Catalog, Chain, Span } from '../format/catalog.ts';
 import { haveOtherTimelines } from '../format/timeline-record.ts';

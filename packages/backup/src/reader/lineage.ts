@@ -1,4 +1,4 @@
-import { advice, flag, flags, joinAdvice, type Wording } from '@quorate/protocol/internal';
+import { advice, flag, flags, joinAdvice, type Wording } from '@quorate/text';
 import { BackupError } from '../format/backup-error.ts';
 import { type Catalog, type Chain, lastObjectOf } from '../format/catalog.ts';
 import { endOf, reachable, type RestoreRecord, undisputed } from '../format/restore-record.ts';

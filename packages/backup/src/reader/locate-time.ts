@@ -1,5 +1,5 @@
-import { termStartIn, timestampIn } from '@quorate/kv/internal';
-import { type Advice, advice, flags, joinAdvice } from '@quorate/protocol/internal';
+import { termStartIn, timestampIn } from '@quorate/kv';
+import { type Advice, advice, flags, joinAdvice } from '@quorate/text';
 import { BackupError } from '../format/backup-error.ts';
 import type { Chain } from '../format/catalog.ts';
 import { chainStartMs, type LogTimeMark, type SegmentObject } from '../format/object-name.ts';

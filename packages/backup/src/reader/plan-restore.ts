@@ -1,4 +1,4 @@
-import { advice, flags, type Wording } from '@quorate/protocol/internal';
+import { advice, flags, type Wording } from '@quorate/text';
 import type { Catalog } from '../format/catalog.ts';
 import { type ClusterLife, Lineage } from './lineage.ts';
 
@@ -22,7 +22,11 @@ export type RestorePlan = {
   readonly warnings: readonly Wording[];
 };
 
-const suggestedBump = 1_000_000;
+/** What a restore or a recovery adds to the revision by default. It covers 11 days of 1,000 lost writes a second. */
+export const defaultBumpRevision = 1_000_000_000;
+
+/** Revisions must stay safe integers, also after later bumps. */
+export const bumpRevisionMax = 1e15;
 
 /**
  * Keeps a restored cluster clear of the ids and revisions that earlier restores have used. It uses only the request and the
@@ -43,7 +47,7 @@ export function planRestore(catalog: Catalog, request: RestoreRequest): RestoreP
   const start = request.revision + bumpRevision;
   const highest = lineage.clusters.reduce((a, b) => (b.revision > a.revision ? b : a));
   const unknown = latest.find(({ chains, revision }) => chains.length === 0 && revision >= start);
-  const enough = suggestedBump * stepsBeyond(highest.revision - request.revision, suggestedBump);
+  const enough = defaultBumpRevision * stepsBeyond(highest.revision - request.revision, defaultBumpRevision);
   const remedy = advice`restore again with ${flags({ 'bump-revision': enough })}`;
   const warnings: Wording[] = [];
   if (running !== undefined) {

@@ -1,6 +1,6 @@
 // The entrance to the reader of etcd's files, which is loaded only when there is such a file.
 import path from 'node:path';
-import { codeOf } from '@quorate/protocol/internal/realms';
+import { codeOf } from '@quorate/protocol/realms';
 import { toLogIndex, toTerm } from '@quorate/raft';
 import { type FileSystem, SnapshotEncoder, StorageError, toStorageError } from '@quorate/storage';
 import type { EtcdImport, EtcdSummary } from '../etcd/etcd-import.ts';

@@ -1,5 +1,4 @@
-import { EngineError, SnapshotError } from '@quorate/kv';
-import { readSnapshotHead } from '@quorate/kv/internal';
+import { EngineError, readSnapshotHead, SnapshotError } from '@quorate/kv';
 import { type SnapshotFile, StorageError } from '@quorate/storage';
 
 /** `historyId` is undefined below cluster version 5. */

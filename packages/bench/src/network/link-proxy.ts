@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
+import { resetSocket } from '@quorate/client/reset-socket';
 import * as wire from '@quorate/protocol/peer';
 import { closeServer, portOf } from './free-ports.ts';
 import type { Conditions, Link, Network, Party } from './network.ts';
@@ -47,7 +48,7 @@ export class LinkProxy implements AsyncDisposable {
       track(socket);
       greet(socket, identify, (dialler, firstBytes) => {
         if (isRefused(network, dialler, dialled)) {
-          socket.resetAndDestroy();
+          resetSocket(socket);
           return;
         }
         const upstream = connect({ port, host: '127.0.0.1', allowHalfOpen: true, noDelay: true });
@@ -134,8 +135,8 @@ function openLink(parts: {
       }
     },
     reset(): void {
-      socket.resetAndDestroy();
-      upstream.resetAndDestroy();
+      resetSocket(socket);
+      resetSocket(upstream);
     },
   };
   network.add(link);

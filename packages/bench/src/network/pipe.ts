@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '@quorate/client';
+import { resetSocket } from '@quorate/client/reset-socket';
 import type { Conditions } from './network.ts';
 
 /** Data, or the end of the connection: a normal end or a failure. */
@@ -91,7 +92,7 @@ export class Pipe {
     if (content === 'end') {
       this.#sink.end();
     } else if (content === 'reset') {
-      this.#sink.resetAndDestroy();
+      resetSocket(this.#sink);
     } else {
       this.#queuedBytes -= content.length;
       this.#sink.write(content);

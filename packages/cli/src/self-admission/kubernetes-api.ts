@@ -12,43 +12,28 @@ const answerTimeoutMs = 5_000;
 /** The part of the answer that is used here (`apps/v1`). */
 export type StatefulSetResource = {
   readonly metadata: {
-    readonly generation?: number;
     readonly deletionTimestamp?: string;
-    readonly annotations?: Readonly<Record<string, string>>;
   };
   readonly spec: {
     readonly replicas?: number;
     readonly ordinals?: { readonly start?: number };
     readonly template?: { readonly spec?: { readonly terminationGracePeriodSeconds?: number } };
-    readonly updateStrategy?: { readonly type?: string };
-  };
-  readonly status?: {
-    readonly observedGeneration?: number;
-    readonly updateRevision?: string;
-    readonly replicas?: number;
-    readonly updatedReplicas?: number;
-    readonly availableReplicas?: number;
   };
 };
 
 /** The part of a pod that is used here (`v1`). */
 export type PodResource = {
   readonly metadata: {
-    readonly uid: string;
     /** When the grace period ends, in whole seconds. */
     readonly deletionTimestamp?: string;
     readonly deletionGracePeriodSeconds?: number;
-    readonly labels?: Readonly<Record<string, string>>;
   };
-  readonly status?: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] };
 };
 
 type ApiRequest = {
   readonly api: 'api/v1' | 'apis/apps/v1';
   /** The path within the namespace of this pod. */
   readonly resource: string;
-  /** With a body the request is a POST, otherwise a GET. */
-  readonly body?: object;
   /** The statuses that mean null and no failure. */
   readonly refusals: readonly number[];
 };
@@ -72,21 +57,22 @@ export class KubernetesApi {
   }
 
   /** Null if there is none, or if it is being deleted. */
-  async statefulSet(name: string, signal?: AbortSignal): Promise<StatefulSetResource | null> {
-    const found = await this.send<StatefulSetResource>(
-      { api: 'apis/apps/v1', resource: `/statefulsets/${name}`, refusals: [404] },
-      signal,
-    );
+  async statefulSet(name: string): Promise<StatefulSetResource | null> {
+    const found = await this.#send<StatefulSetResource>({
+      api: 'apis/apps/v1',
+      resource: `/statefulsets/${name}`,
+      refusals: [404],
+    });
     return found?.metadata.deletionTimestamp === undefined ? found : null;
   }
 
   /** Null if there is none. */
-  async pod(name: string, signal?: AbortSignal): Promise<PodResource | null> {
-    return this.send({ api: 'api/v1', resource: `/pods/${name}`, refusals: [404] }, signal);
+  async pod(name: string): Promise<PodResource | null> {
+    return this.#send({ api: 'api/v1', resource: `/pods/${name}`, refusals: [404] });
   }
 
   async isNamespaceDeleted(): Promise<boolean> {
-    const found = await this.send<Pick<PodResource, 'metadata'>>({
+    const found = await this.#send<Pick<PodResource, 'metadata'>>({
       api: 'api/v1',
       resource: '',
       refusals: [],
@@ -94,10 +80,7 @@ export class KubernetesApi {
     return found?.metadata.deletionTimestamp !== undefined;
   }
 
-  async send<Answer>(
-    { api, resource, body, refusals }: ApiRequest,
-    stop?: AbortSignal,
-  ): Promise<Answer | null> {
+  async #send<Answer>({ api, resource, refusals }: ApiRequest): Promise<Answer | null> {
     const { environment, credentialsDirectory: directory = credentialsDirectory } = this.#options;
     const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = environment;
     if (host === undefined) throw new Error('not running in a pod: KUBERNETES_SERVICE_HOST is not set');
@@ -105,10 +88,8 @@ export class KubernetesApi {
       ['token', 'ca.crt', 'namespace'].map(async (file) => readFile(join(directory, file), 'utf8')),
     );
     const path = `/${api}/namespaces/${namespace?.trim()}${resource}`;
-    const method = body === undefined ? 'GET' : 'POST';
-    const json = 'application/json';
-    const headers = { authorization: `Bearer ${token?.trim()}`, accept: json, 'content-type': json };
-    const sent = request({ host, port: port ?? '443', method, path, ca, headers, signal: stop });
+    const headers = { authorization: `Bearer ${token?.trim()}`, accept: 'application/json' };
+    const sent = request({ host, port: port ?? '443', path, ca, headers });
     const timer = setTimeout(() => {
       sent.destroy(
         new Error(`the API of Kubernetes did not answer within ${answerTimeoutMs / 1_000} seconds`),
@@ -116,12 +97,12 @@ export class KubernetesApi {
     }, answerTimeoutMs);
     try {
       const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-        sent.on('response', resolve).on('error', reject).end(JSON.stringify(body));
+        sent.on('response', resolve).on('error', reject).end();
       });
       const content = await text(answer);
       const { statusCode = 0 } = answer;
       if (refusals.includes(statusCode)) return null;
-      if (statusCode === 200 || statusCode === 201) return JSON.parse(content) as Answer;
+      if (statusCode === 200) return JSON.parse(content) as Answer;
       const message = `the API of Kubernetes answered ${statusCode} to ${path}`;
       // A kubelet does not renew the token of a terminating pod, so this refusal says nothing about the pod's rights.
       if (statusCode === 401 && hasExpired(token ?? '', answer))

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterMember, QuorateClient } from '@quorate/client';
-import { sameUrl } from '@quorate/protocol/internal';
-import { codeOf, toError } from '@quorate/protocol/internal/realms';
+import { sameUrl } from '@quorate/text';
+import { codeOf, toError } from '@quorate/protocol/realms';
 import { discardMemberData, type Logger, ownerOf } from '@quorate/server';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import type { StatefulSet } from './stateful-set.ts';

@@ -4,10 +4,8 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { json } from 'node:stream/consumers';
 import { after, before, describe, test } from 'node:test';
 import { CertificateAuthority } from '@quorate/certificates';
-import { OutdatedPods } from './deprecated/outdated-pods.ts';
 import { AccessDenied } from './kubernetes-api.ts';
 import { StatefulSet } from './stateful-set.ts';
 
@@ -19,16 +17,13 @@ describe('the StatefulSet of a pod', () => {
   const { certificate, key } = authority.issueMember({ name: 'api', peerUrl: 'https://127.0.0.1:443' });
   /** The pods by their paths. */
   const pods = new Map<string, object>();
-  const evictions: Promise<unknown>[] = [];
   /** The clock of the pod is a day behind. */
   const apiDate = new Date(Date.now() + 86_400_000);
   const server = createServer({ cert: certificate, key }, (request, response) => {
-    const { method, url = '', headers } = request;
-    const isEviction = method === 'POST' && url === '/api/v1/namespaces/shop/pods/quorate-1/eviction';
-    if (isEviction) evictions.push(json(request));
+    const { url = '', headers } = request;
     if (headers.authorization !== 'Bearer secret')
       response.writeHead(401, { date: apiDate.toUTCString() }).end();
-    else if (isEviction || url === '/apis/apps/v1/namespaces/shop/statefulsets/quorate') {
+    else if (url === '/apis/apps/v1/namespaces/shop/statefulsets/quorate') {
       response.writeHead(answer.status).end(JSON.stringify(answer.body));
     } else response.writeHead(pods.has(url) ? 200 : 404).end(JSON.stringify(pods.get(url)));
   });
@@ -49,7 +44,6 @@ describe('the StatefulSet of a pod', () => {
     await rm(directory, { recursive: true, force: true });
   });
 
-  const outdated = () => new OutdatedPods('quorate', { environment, credentialsDirectory: directory });
   const quorate = () => new StatefulSet('quorate', { environment, credentialsDirectory: directory });
 
   async function leaving(ordinal: number, spec: object, metadata: object = {}): Promise<boolean> {
@@ -95,64 +89,9 @@ describe('the StatefulSet of a pod', () => {
     );
   });
 
-  function setPod(name: string, revision: string, ready: string, metadata: object = {}): void {
-    pods.set(`/api/v1/namespaces/shop/pods/${name}`, {
-      metadata: { uid: `uid of ${name}`, labels: { 'controller-revision-hash': revision }, ...metadata },
-      status: { conditions: [{ type: 'Ready', status: ready }] },
-    });
+  function setPod(name: string, metadata: object = {}): void {
+    pods.set(`/api/v1/namespaces/shop/pods/${name}`, { metadata });
   }
-
-  const updating = {
-    metadata: { generation: 2, annotations: { 'quorate-updates-pods': 'true' } },
-    spec: { replicas: 4, ordinals: { start: 1 }, updateStrategy: { type: 'OnDelete' } },
-    status: { observedGeneration: 2, updateRevision: 'new', replicas: 4, availableReplicas: 2 },
-  };
-
-  test('says which pods are outdated and which are ready', async () => {
-    answer = { status: 200, body: updating };
-    setPod('quorate-1', 'old', 'True');
-    setPod('quorate-2', 'new', 'False');
-    setPod('quorate-3', 'old', 'True', { deletionTimestamp: '2026-01-01T00:00:00Z' });
-    assert.deepEqual(await outdated().pendingUpdate(), {
-      available: 2,
-      pods: [
-        { name: 'quorate-1', uid: 'uid of quorate-1', isReady: true, isOutdated: true },
-        { name: 'quorate-2', uid: 'uid of quorate-2', isReady: false, isOutdated: false },
-        { name: 'quorate-3', uid: '', isReady: false, isOutdated: false },
-        { name: 'quorate-4', uid: '', isReady: false, isOutdated: false },
-      ],
-    });
-  });
-
-  test('has no update for the members unless it asks for it, and Kubernetes has caught up', async () => {
-    setPod('quorate-1', 'old', 'True');
-    for (const [part, change] of [
-      ['metadata', { annotations: {} }],
-      ['metadata', { annotations: { 'quorate-updates-pods': 'false' } }],
-      ['metadata', { deletionTimestamp: '2026-01-01T00:00:00Z' }],
-      ['metadata', { generation: 3 }],
-      ['spec', { updateStrategy: { type: 'RollingUpdate' } }],
-      ['status', { replicas: 5 }],
-      ['status', { updatedReplicas: 4 }],
-    ] as const) {
-      answer = { status: 200, body: { ...updating, [part]: { ...updating[part], ...change } } };
-      assert.equal(await outdated().pendingUpdate(), null, JSON.stringify(change));
-    }
-  });
-
-  test('evicts only the pod that it has seen, and tells a refusal from a failure', async () => {
-    const pod = { name: 'quorate-1', uid: 'seen', isReady: true, isOutdated: true };
-    for (const status of [201, 404, 409, 429]) {
-      answer = { status, body: {} };
-      assert.equal(await outdated().evict(pod), status === 201);
-    }
-    assert.deepEqual(await evictions[0], {
-      ...{ apiVersion: 'policy/v1', kind: 'Eviction' },
-      ...{ metadata: { name: 'quorate-1' }, deleteOptions: { preconditions: { uid: 'seen' } } },
-    });
-    answer = { status: 403, body: {} };
-    await assert.rejects(outdated().evict(pod), /answered 403 to .*quorate-1\/eviction/);
-  });
 
   test('orders the pods that stop by their deletion, whatever their grace periods', async () => {
     const spec = { replicas: 5, template: { spec: { terminationGracePeriodSeconds: 60 } } };
@@ -164,9 +103,9 @@ describe('the StatefulSet of a pod', () => {
       [2, 2, 600],
     ] as const) {
       const deletionTimestamp = new Date(1000 * (second + grace)).toISOString();
-      setPod(`quorate-${ordinal}`, '', 'True', { deletionTimestamp, deletionGracePeriodSeconds: grace });
+      setPod(`quorate-${ordinal}`, { deletionTimestamp, deletionGracePeriodSeconds: grace });
     }
-    setPod('quorate-3', '', 'True');
+    setPod('quorate-3');
     for (const [ordinal, before] of [[4], [0, 2, 4], [0, 4], [0, 1, 2, 4]].entries()) {
       const earlier = before.map((each) => `quorate-${each}`);
       assert.deepEqual(await quorate().stopOf(`quorate-${ordinal}`), {

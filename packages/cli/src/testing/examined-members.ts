@@ -1,5 +1,5 @@
 import type { MemberDiagnosis, MemberStatus } from '@quorate/client';
-import type { ExaminedMember } from '../command-line/doctor/examination.ts';
+import type { ExaminedMember } from '../doctor/examination.ts';
 
 export const gib = 1024 ** 3;
 

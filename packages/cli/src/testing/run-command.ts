@@ -1,6 +1,6 @@
 import { PassThrough, Readable, Writable } from 'node:stream';
-import type { Context } from '../command-line/context.ts';
-import { runQuorate } from '../command-line/run.ts';
+import type { Context } from '../context.ts';
+import { runQuorate } from '../run.ts';
 import { commandFile } from './command-file.ts';
 
 export type CommandOptions = {

@@ -1,9 +1,4 @@
-import {
-  AlarmType,
-  type AlarmMember,
-  AlarmRequest_AlarmAction,
-  maintenanceService,
-} from '@quorate/protocol/internal';
+import { type AlarmMember, AlarmRequest_AlarmAction, AlarmType, maintenanceService } from '@quorate/protocol';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { withJson } from '../with-json.ts';
@@ -14,7 +9,7 @@ export type Alarm = {
   readonly memberId: bigint;
   /**
    * The kind of fault:
-   * - `NOSPACE`: the member's space quota is used up. The cluster refuses writes.
+   * - `NOSPACE`: the member's space quota is used up. The cluster refuses writes that need space, except those of the reserve.
    * - `CORRUPT`: the member's data differs from the data of other members. The member serves no requests.
    * - `STALE`: the cluster is missing acknowledged writes. The member or the backup still has those writes. No member
    *   serves requests.

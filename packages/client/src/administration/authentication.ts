@@ -1,4 +1,4 @@
-import { authService } from '@quorate/protocol/internal';
+import { authService } from '@quorate/protocol';
 import { type CallOptions, callOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 

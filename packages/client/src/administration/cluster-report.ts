@@ -1,4 +1,4 @@
-import { type ClusterReport, reportsService } from '@quorate/protocol/internal';
+import { type ClusterReport, reportsService } from '@quorate/protocol';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { Bytes } from '../bytes.ts';

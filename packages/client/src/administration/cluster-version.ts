@@ -1,4 +1,4 @@
-import { diagnosticsService, type GetVersionsResponse } from '@quorate/protocol/internal';
+import { diagnosticsService, type GetVersionsResponse } from '@quorate/protocol';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { Route } from '../endpoints/endpoint-set.ts';

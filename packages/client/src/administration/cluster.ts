@@ -6,7 +6,7 @@ import {
   type Member,
   type MemberAddResponse,
   type StatusResponse,
-} from '@quorate/protocol/internal';
+} from '@quorate/protocol';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { Route } from '../endpoints/endpoint-set.ts';
@@ -60,7 +60,7 @@ export type MemberStatus = {
   /** The part of `databaseBytes` that is in use. */
   readonly databaseInUseBytes: number;
   /**
-   * The space quota. The cluster refuses writes once the size in use reaches the quota. 0 if the member reports no
+   * The space quota. The cluster refuses most writes once the size in use reaches the quota. 0 if the member reports no
    * quota.
    */
   readonly quotaBytes: number;

@@ -26,7 +26,7 @@ export type MemberDiagnosis = {
    * after it. The name is empty if the backup has no chain. The field is absent if the newest chain is unknown.
    */
   readonly backupChain?: string;
-  /** The options that should be equal on all members. Absent for releases before 0.3.0. */
+  /** The options that should be equal on all members. */
   readonly settings?: readonly {
     readonly name: string;
     /**
@@ -37,14 +37,14 @@ export type MemberDiagnosis = {
     /** The value to give this option on a new member. Empty if a new member needs no value. */
     readonly argument: string;
   }[];
-  /** The problems that the member has detected in itself. Absent for releases before 0.3.0. */
+  /** The problems that the member has detected in itself. */
   readonly concerns?: readonly {
     readonly check: string;
     readonly isFailure: boolean;
     readonly text: string;
     readonly advice: string;
   }[];
-  /** The size of the store's history, and how much history is kept. Absent for releases before 0.3.0. */
+  /** The size of the store's history, and how much history is kept. */
   readonly history?: {
     /** The puts and deletions since the compacted revision. */
     readonly changes: number;
@@ -67,7 +67,7 @@ export type MemberDiagnosis = {
      * - Any other rule: always 0.
      */
     readonly count: number;
-    /** How far back the kept history reaches now, in milliseconds. Absent if the member does not know, and before 0.9.0. */
+    /** How far back the kept history reaches now, in milliseconds. Absent if the member does not know. */
     readonly reachMs?: number | undefined;
   };
 };

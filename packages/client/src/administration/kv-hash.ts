@@ -1,4 +1,4 @@
-import { maintenanceService } from '@quorate/protocol/internal';
+import { maintenanceService } from '@quorate/protocol';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { Route } from '../endpoints/endpoint-set.ts';

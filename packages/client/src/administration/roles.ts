@@ -1,7 +1,7 @@
-import { auth, authService } from '@quorate/protocol/internal';
+import { auth, authService } from '@quorate/protocol';
 import { type CallOptions, callOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
-import { checkRangeCall, fromWireRange, type KeyRange, toWireRange } from '../keys/key-range.ts';
+import { checkRange, fromWireRange, type KeyRange, toWireRange } from '../keys/key-range.ts';
 import { describeArgument, QuorateError } from '../quorate-error.ts';
 import { named } from './users.ts';
 
@@ -48,7 +48,8 @@ export class Roles {
     range: KeyRange,
     options: CallOptions = {},
   ): Promise<void> {
-    checkRangeCall(callOptions, 'roles.grantPermission', range, options, arguments[4]);
+    checkRange('roles.grantPermission', range, 'permission');
+    callOptions.check('roles.grantPermission', options, arguments[4]);
     if (!Object.hasOwn(accessTypes, access)) {
       const message = `the access must be read, write or readwrite, got ${describeArgument(access)}`;
       throw new QuorateError('invalid-argument', message);
@@ -59,7 +60,8 @@ export class Roles {
 
   /** Revokes the permission for a range. The range must be exactly the one that was granted. */
   async revokePermission(name: string, range: KeyRange, options: CallOptions = {}): Promise<void> {
-    checkRangeCall(callOptions, 'roles.revokePermission', range, options, arguments[3]);
+    checkRange('roles.revokePermission', range, 'permission');
+    callOptions.check('roles.revokePermission', options, arguments[3]);
     const request = { role: named('role', name), ...toWireRange(range) };
     await this.#caller.write(methods.roleRevokePermission, request, options);
   }

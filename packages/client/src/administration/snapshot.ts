@@ -1,4 +1,4 @@
-import { maintenanceService } from '@quorate/protocol/internal';
+import { maintenanceService } from '@quorate/protocol';
 import type { Route } from '../endpoints/endpoint-set.ts';
 import { loginsMax } from '../sessions/login.ts';
 import { decodeAnswer } from '../calls/prepared-call.ts';

@@ -1,4 +1,4 @@
-import { browseService, UsageRow, type UsageResponse } from '@quorate/protocol/internal';
+import { browseService, type UsageResponse, UsageRow } from '@quorate/protocol';
 import { type Bytes, decodeText, toBytes } from '../bytes.ts';
 import { type CallOptions, callNames } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
@@ -50,7 +50,7 @@ export type Usage = {
   readonly total: UsageSum;
   /**
    * The space that is not used by keys and values, but also counts toward the quota. Present only if the whole store
-   * was measured and the member runs release 0.3.0 or later.
+   * was measured.
    */
   readonly store?: {
     readonly leases: number;

@@ -1,7 +1,7 @@
-import { authService } from '@quorate/protocol/internal';
+import { authService } from '@quorate/protocol';
 import { type CallOptions, callNames, callOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
-import { OptionNames } from '../options/option-names.ts';
+import { isGiven, OptionNames } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
 
 const { methods } = authService;
@@ -29,7 +29,7 @@ export class Users {
   async add(name: string, options: CallOptions & { readonly password?: string } = {}): Promise<void> {
     addOptions.check('users.add', options, arguments[2]);
     const { password } = options;
-    const noPassword = password === undefined;
+    const noPassword = !isGiven(password);
     if (password === '') throw new QuorateError('invalid-argument', 'the password is empty');
     const request = {
       name: named('user', name),
@@ -48,7 +48,7 @@ export class Users {
 
   async changePassword(name: string, password: string, options: CallOptions = {}): Promise<void> {
     callOptions.check('users.changePassword', options, arguments[3]);
-    if (password === '') throw new QuorateError('invalid-argument', 'the password is empty');
+    if (!password) throw new QuorateError('invalid-argument', 'the password is empty');
     const request = { name: named('user', name), password, hashedPassword: '' };
     await this.#caller.write(methods.userChangePassword, request, options);
   }

@@ -1,4 +1,4 @@
-import { type FastWrite, kvService } from '@quorate/protocol/internal';
+import { type FastWrite, kvService } from '@quorate/protocol';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { PreparedCall, UnaryCall } from '../calls/prepared-call.ts';

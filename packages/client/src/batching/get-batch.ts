@@ -1,4 +1,4 @@
-import { BinaryWriter, GetManyRequest, OperationMethod, operationsService } from '@quorate/protocol/internal';
+import { BinaryWriter, GetManyRequest, OperationMethod, operationsService } from '@quorate/protocol';
 import { attemptTimeoutMs, type TimeLimit } from '../calls/prepared-call.ts';
 import type { TracedCall } from '../diagnostics/messages.ts';
 import type { Sendable } from '../endpoints/sendable.ts';

@@ -6,7 +6,7 @@ import {
   RangeRequest,
   RangeResponse,
   WireError,
-} from '@quorate/protocol/internal';
+} from '@quorate/protocol';
 import { asBuffer } from '../bytes.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
@@ -70,7 +70,7 @@ export class GetBatcher {
   get(key: Uint8Array, options: CallOptions, prefixBytes = 0): Promise<KeyValue | null> {
     const caller = this.#caller;
     const isShort = key.length <= Math.min(keyMaxBytes, caller.settings.requestMaxBytes - overheadMaxBytes);
-    if (options.signal !== undefined || !isShort)
+    if (options.signal || !isShort)
       return caller.callFor(getCall(key), options, ({ kvs }) => toEntry(kvs[0], prefixBytes));
     const limit = timeLimitOf(options, caller.settings);
     return new Promise((resolve) => {

@@ -6,7 +6,8 @@ import {
   PutManyRequest,
   PutRequest,
   type PutResponse,
-} from '@quorate/protocol/internal';
+  sharedEntryMaxBytes,
+} from '@quorate/protocol';
 import type { WriteId } from '../sessions/client-session.ts';
 import { attemptTimeoutMs, PreparedCall, type TimeLimit } from '../calls/prepared-call.ts';
 import type { Sendable } from '../endpoints/sendable.ts';
@@ -16,7 +17,7 @@ import type { WriteTicket } from '../sessions/write-ticket.ts';
 import type { PutResult } from '../keys/operation.ts';
 import { answerMarginMs } from '../transport/answer-margin.ts';
 import type { UnaryAttempt } from '../transport/connection.ts';
-import { operationsMax, requestsMaxBytes } from '../transport/operation-message.ts';
+import { operationsMax } from '../transport/operation-message.ts';
 import type { TracedCall } from '../diagnostics/messages.ts';
 
 /** The tags of key and value in a PutManyRequest, and in a PutRequest. Their encodings differ in nothing else. */
@@ -142,7 +143,7 @@ export class PutBatch implements Sendable {
    */
   takes(bytes: number, { session }: WriteId, { deadlineMs, timeoutMs }: TimeLimit): boolean {
     const first = this.puts[0] as BatchedPut;
-    if (this.#writer.length + bytes > requestsMaxBytes) return false;
+    if (this.#writer.length + bytes > sharedEntryMaxBytes) return false;
     const toleranceMs = Math.min(timeoutMs, first.timeoutMs) / 4;
     return session === first.writeId.session && Math.abs(deadlineMs - first.deadlineMs) <= toleranceMs;
   }

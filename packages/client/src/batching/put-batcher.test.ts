@@ -18,7 +18,7 @@ import { QuorateClient, type QuorateClientOptions } from '../index.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { refusalOf } from '../transport/transport-failure.ts';
 
-const header = { clusterId: 1n, memberId: 2n, revision: 0, raftTerm: 3 };
+const header = { clusterId: 1n, memberId: 2n, revision: 0, raftTerm: 3, historyId: 1n };
 const sessionEnded = 'quorate: the session has ended, or never existed; open another one';
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 const answer = (body: Uint8Array): UnaryResult => ({ ok: true, body });
@@ -85,7 +85,7 @@ class Member implements Connection {
       return answer(RangeResponse.encode(RangeResponse.create()).finish());
     const { response: opened } = sessionsService.methods.open;
     this.#sessions += 1n;
-    return answer(opened.encode(opened.create({ session: this.#sessions })).finish());
+    return answer(opened.encode(opened.create({ header, session: this.#sessions })).finish());
   }
 }
 
@@ -198,7 +198,7 @@ test('a batch leaves at once when it is full, and has a limit of bytes', async (
   assert.deepEqual(sizes(), [256]);
   await small;
   assert.deepEqual(sizes(), [144]);
-  await Promise.all(Array.from({ length: 12 }, () => client.put('k', new Uint8Array(60_000))));
+  await Promise.all(Array.from({ length: 12 }, () => client.put('k', new Uint8Array(16_000))));
   assert.deepEqual(sizes(), [8, 4]);
 });
 

@@ -14,13 +14,16 @@ async function settle(): Promise<void> {
 }
 
 /** A client that has its session and knows the voters. */
-async function start(context: TestContext, isOffered = true, count: 3 | 5 = 3) {
+async function start(context: TestContext, isOffered = true, count: 3 | 5 = 3, historyId?: bigint) {
   const clock = new ManualClock();
   const voters = new ScriptedVoters(count);
   voters.isOffered = isOffered;
   const client = new QuorateClient({
     endpoints: voters.endpoints,
-    connect: ({ address }) => voters.connect(address),
+    connect: ({ address }, credentials) => {
+      if (historyId !== undefined) Object.assign(credentials, { historyId });
+      return voters.connect(address);
+    },
     preferLeader: false,
     hedging: false,
     retry: { retriesMax: 0 },
@@ -123,7 +126,7 @@ test('a write that all refuse has an unknown outcome if any one voter may have i
 });
 
 test('writes wait for the one on their key that is with the voters, and go to the leader together', async (context) => {
-  const { client, voters } = await start(context);
+  const { client, voters } = await start(context, true, 3, 1n);
   const release = voters.hold();
   const written = Promise.all([client.set('a', ''), client.set('a', ''), client.set('a', '')]);
   await settle();

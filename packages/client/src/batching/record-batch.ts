@@ -1,10 +1,5 @@
-import {
-  Acknowledgements,
-  BinaryWriter,
-  kvService,
-  RecordRequest,
-  type RecordResponse,
-} from '@quorate/protocol/internal';
+import { BinaryWriter, kvService, RecordRequest, type RecordResponse } from '@quorate/protocol';
+import { Acknowledgements } from './acknowledgements.ts';
 import type { Caller } from '../calls/caller.ts';
 import { setAnswerTimer } from '../clock.ts';
 import type { ClientSession, WriteId } from '../sessions/client-session.ts';

@@ -1,4 +1,4 @@
-import { fastWritesService, RecordResponse } from '@quorate/protocol/internal';
+import { fastWritesService, RecordResponse } from '@quorate/protocol';
 import type { Clock } from '../clock.ts';
 import type { Connection, MessageStream } from '../transport/connection.ts';
 import { isRefusedUnseen } from '../transport/transport-failure.ts';

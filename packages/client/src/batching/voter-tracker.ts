@@ -1,4 +1,4 @@
-import { fastWritesService } from '@quorate/protocol/internal';
+import { fastWritesService } from '@quorate/protocol';
 import type { Caller } from '../calls/caller.ts';
 import type { Settings } from '../client-options.ts';
 import type { EndpointSet, Route } from '../endpoints/endpoint-set.ts';

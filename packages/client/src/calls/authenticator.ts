@@ -1,4 +1,4 @@
-import { authService } from '@quorate/protocol/internal';
+import { authService } from '@quorate/protocol';
 import { QuorateError, restate, withWait } from '../quorate-error.ts';
 import type { CallFailure } from '../transport/call-failure.ts';
 import { loginsMax } from '../sessions/login.ts';

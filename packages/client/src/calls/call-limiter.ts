@@ -69,7 +69,7 @@ export class CallLimiter {
     if (this.#admission.size === 0) this.#beginRound(0);
     return new Promise((resolve) => {
       const wait = this.#admission.add(deadline, resolve);
-      if (signal !== undefined) wait.endWith(signal);
+      if (signal) wait.endWith(signal);
     });
   }
 

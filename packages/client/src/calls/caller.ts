@@ -7,7 +7,7 @@ import {
   type Member,
   type TxnRequest,
   type TxnResponse,
-} from '@quorate/protocol/internal';
+} from '@quorate/protocol';
 import { cancelled, QuorateError, rejected } from '../quorate-error.ts';
 import { CallLimiter } from './call-limiter.ts';
 import type { CallOptions } from './call-options.ts';
@@ -23,7 +23,6 @@ import { attemptWithLogin, tryUntilDone } from './retries.ts';
 import { type EndedAttempt, Sender } from './sender.ts';
 import { Scope } from './scope.ts';
 import { WatchStarts } from './watch-starts.ts';
-import { laneOf } from '../sessions/lanes.ts';
 import type { WriteTicket } from '../sessions/write-ticket.ts';
 import { type Span, writtenKeysOf } from '../sessions/written-keys.ts';
 import type { CallEnd } from '../waiting/admission-queue.ts';
@@ -174,13 +173,13 @@ export class Caller implements MemberLister {
     unary: UnaryCall<Request, Response>,
     options: CallOptions,
   ): PreparedCall<Response, Request> {
-    const { signal } = options;
+    const signal = options.signal ?? undefined;
     const limit = timeLimitOf(options, this.settings);
     if (signal?.aborted === true) throw cancelled(signal, 'none');
     const call = new PreparedCall(unary, limit, signal, this.settings.requestMaxBytes);
     const spans = unary.kind === 'read' ? null : writtenKeysOf(call.path, unary.request);
     if (spans === null) return call;
-    call.ticket = this.sender.order.enter(spans, laneOf(call.path, unary.request, call.body.length));
+    call.ticket = this.sender.order.enter(spans);
     DirectWrites.of(this)?.forEach((writes) => writes.noteRequest(call.path, unary.request));
     return call;
   }

@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { kvService, tellEffects, type TxnRequest, type TxnResponse } from '@quorate/protocol/internal';
+import { kvService, tellEffects, type TxnRequest, type TxnResponse } from '@quorate/protocol';
 import type { Span } from '../sessions/written-keys.ts';
 
 type KeySpan = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };

@@ -1,4 +1,5 @@
-import { browseService, describeUsage } from '@quorate/protocol/internal';
+import { browseService } from '@quorate/protocol';
+import { describeUsage } from '@quorate/text';
 import { QuorateError } from '../quorate-error.ts';
 import type { Settings } from '../client-options.ts';
 import { PreparedCall, timeLimitOf } from './prepared-call.ts';
@@ -58,8 +59,8 @@ export class FullDatabase {
       const call = new PreparedCall(unary, limit, late.signal, settings.requestMaxBytes);
       return describeUsage(await tryUntilDone(this.#sender, call));
     } catch (error) {
-      // The user may lack the permission, the server may be etcd or an older release, or the measurement may be
-      // unfinished. Report `database-full` without the prefixes.
+      // The user may lack the permission, the server may be etcd, or the measurement may be unfinished.
+      // Report `database-full` without the prefixes.
       if (error instanceof QuorateError) return '';
       throw error;
     } finally {

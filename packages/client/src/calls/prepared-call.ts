@@ -3,11 +3,12 @@ import {
   browseService,
   type Codec,
   type OperationMethod,
+  quotasService,
   type ResponseHeader,
   type SessionStamp,
   versionsService,
   WireError,
-} from '@quorate/protocol/internal';
+} from '@quorate/protocol';
 import { asBuffer } from '../bytes.ts';
 import { answerMarginMs } from '../transport/answer-margin.ts';
 import type { CallKind } from '../transport/call-failure.ts';
@@ -69,7 +70,7 @@ export function timeLimitOf(options: CallOptions, settings: Settings): TimeLimit
 const attemptMinMs = 1_000;
 
 /** During an upgrade, some members of a cluster have these services, or all their methods, and others do not. */
-const newerServices = [authService, browseService, versionsService].map(
+const newerServices = [authService, browseService, quotasService, versionsService].map(
   ({ serviceName }) => `/${serviceName}/`,
 );
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { grpcStatus } from '@quorate/grpc/client';
-import { authService } from '@quorate/protocol/internal';
+import { authService } from '@quorate/protocol';
 import { QuorateClient } from '../quorate-client.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { type Connection, type Credentials, failedStream } from '../transport/connection.ts';

@@ -1,9 +1,4 @@
-import {
-  clusterService,
-  diagnosticsService,
-  maintenanceService,
-  versionsService,
-} from '@quorate/protocol/internal';
+import { clusterService, diagnosticsService, maintenanceService, versionsService } from '@quorate/protocol';
 import type { QuorateError } from '../quorate-error.ts';
 import { keepsToken, logIn, mayLogInAgain, refusalsMax } from './authenticator.ts';
 import { noRoutes, type Route } from '../endpoints/endpoint-set.ts';
@@ -14,8 +9,8 @@ import { publishRetry } from '../diagnostics/request-events.ts';
 
 /**
  * The calls that report a member's state. The client first tries them without logging in, so that they work during an
- * outage. On etcd and on earlier releases of Quorate, a login fails while the cluster has no majority. Even without a
- * majority, a member answers these calls without a login if the client has a TLS certificate.
+ * outage. On etcd, a login fails while the cluster has no majority. Even without a majority, a member answers these
+ * calls without a login if the client has a TLS certificate.
  */
 const sameForAllUsers: ReadonlySet<string> = new Set([
   clusterService.methods.memberList.path,

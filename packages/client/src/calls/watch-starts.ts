@@ -1,4 +1,4 @@
-import { kvService, RangeRequest, type ResponseHeader } from '@quorate/protocol/internal';
+import { kvService, RangeRequest, type ResponseHeader } from '@quorate/protocol';
 import { QuorateError } from '../quorate-error.ts';
 import type { WriteTicket } from '../sessions/write-ticket.ts';
 import { covers, hashOf, isRange, type Span } from '../sessions/written-keys.ts';

@@ -6,7 +6,6 @@ import type { Comparison } from '../keys/compare.ts';
 import { type WriteOptions, writeOptions } from '../keys/held.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { isCandidate } from './candidates.ts';
-import { noteOwnership } from './key-guard.ts';
 import { type Ownership, ownerOf, type QueueClient, queuePrefix } from './ownership.ts';
 import { hasMissedChanges } from '../keys/watch/restore-check.ts';
 
@@ -30,7 +29,6 @@ export class Leadership implements AsyncDisposable {
   /** Made by `QuorateClient.campaign`. */
   constructor(ownership: Ownership) {
     this.#ownership = ownership;
-    noteOwnership(this, ownership);
   }
 
   get key(): Uint8Array {
@@ -50,9 +48,12 @@ export class Leadership implements AsyncDisposable {
     return this.#ownership.held;
   }
 
-  /** Aborted when leadership may be lost. Stop acting as the leader then. */
+  /**
+   * Aborted when the leadership may be lost, or is given up. Stop acting as the leader then. The first read begins to
+   * watch the leader's key, so read it before the work starts.
+   */
   get lost(): AbortSignal {
-    return this.#ownership.lease.lost;
+    return this.#ownership.lost;
   }
 
   /** Replaces the leader's value. Rejects with `not-owner` if the leadership is lost. */

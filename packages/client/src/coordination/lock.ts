@@ -3,7 +3,6 @@ import { type CallOptions, callOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { timeLimitOf } from '../calls/prepared-call.ts';
 import type { Comparison } from '../keys/compare.ts';
-import { noteOwnership } from './key-guard.ts';
 import type { HolderOptions } from './locked-work.ts';
 import { NameTaken, own, type Ownership, type QueueClient } from './ownership.ts';
 
@@ -39,7 +38,6 @@ export class Lock implements AsyncDisposable {
   /** Made by `QuorateClient.lock`. */
   constructor(ownership: Ownership) {
     this.#ownership = ownership;
-    noteOwnership(this, ownership);
   }
 
   /** The key that exists while the lock is held. */
@@ -61,9 +59,12 @@ export class Lock implements AsyncDisposable {
     return this.#ownership.held;
   }
 
-  /** Aborted when the lock may be lost. Stop using the protected resource then. */
+  /**
+   * Aborted when the lock may be lost, or is released. Stop using the protected resource then. The first read begins to
+   * watch the lock's key, so read it before the work starts.
+   */
   get lost(): AbortSignal {
-    return this.#ownership.lease.lost;
+    return this.#ownership.lost;
   }
 
   /** Releases the lock. It is no error if the lock was already lost. */

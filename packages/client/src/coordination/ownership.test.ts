@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import test from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { grpcStatus } from '@quorate/grpc/client';
@@ -7,7 +8,6 @@ import { QuorateClient } from '../quorate-client.ts';
 import { FakeCluster, type Fault, toPut } from '../testing/index.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { inTestNamespace } from '../testing/test-namespace.ts';
-import { guardKey } from './key-guard.ts';
 
 const noLeader: Fault = { kind: 'status', code: grpcStatus.unavailable, details: 'etcdserver: no leader' };
 
@@ -227,6 +227,7 @@ test("the guard of an owner's key outlasts a full queue of its client", async ()
   const lock = await client.lock('job', { ttlSeconds: 3_600 });
   await other.delete(lock.key);
   const bulk = client.count({ prefix: 'items/' });
-  await assert.rejects(guardKey(lock, new AbortController().signal), { code: 'not-owner' });
+  await once(lock.lost, 'abort');
+  assert.equal(lock.lost.reason.code, 'not-owner');
   await bulk;
 });

@@ -1,5 +1,6 @@
 import type { Bytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
+import { withReserve } from '../calls/reserve-option.ts';
 import { compare, missing } from '../keys/compare.ts';
 import type { Lease } from '../keys/lease.ts';
 import { operation, toTxnRequest } from '../keys/operation.ts';
@@ -44,7 +45,11 @@ export async function enterQueue(
   const [attempts, startMs] = [{ count: 0 }, clock.nowMs()];
   try {
     const call = { request, kind: 'session-write', attempts } as const;
-    const { succeeded, revision, results } = await sendTransaction(caller, call, { signal });
+    const { succeeded, revision, results } = await sendTransaction(
+      caller,
+      call,
+      withReserve('whole', { signal }),
+    );
     const [first] = results;
     const found = first?.kind === 'range' ? first.items[0] : undefined;
     const isFresh = attempts.count === 1 && clock.nowMs() - startMs <= promptMaxMs && lease.safeForMs > 0;

@@ -1,5 +1,6 @@
 import { asBuffer, type Bytes, decodeText, toBytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
+import { withReserve } from '../calls/reserve-option.ts';
 import { compare } from '../keys/compare.ts';
 import type { Lease } from '../keys/lease.ts';
 import { operation } from '../keys/operation.ts';
@@ -274,7 +275,7 @@ export class KeptRegistration implements Registration {
         .transaction()
         .if(compare(key, 'modRevision', '=', modRevision))
         .then(operation.put(key, this.#value, { lease: lease.id }))
-        .commit({ signal });
+        .commit(withReserve('whole', { signal }));
       return written.succeeded ? { lease, holder: lease.id, revision: written.revision } : null;
     } catch (error) {
       if (!(error instanceof QuorateError && error.code === 'lease-not-found')) throw error;
@@ -358,7 +359,7 @@ export class KeptRegistration implements Registration {
       .if(compare(heir.#key, 'lease', '=', this.#lease.id))
       .then(operation.put(heir.#key, heir.#value, { lease: heir.#lease.id }));
     try {
-      await move.commit();
+      await move.commit(withReserve('whole', {}));
     } catch (error) {
       // A failed move is harmless: the heir writes the key again once the key is gone. Do not report `lease-not-found`,
       // which means that the heir's lease is lost. The heir reports that loss itself.

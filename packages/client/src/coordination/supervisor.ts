@@ -1,8 +1,9 @@
 import { inspect } from 'node:util';
-import { isError } from '@quorate/protocol/internal/realms';
+import { isError } from '@quorate/protocol/realms';
 import type { Caller } from '../calls/caller.ts';
 import { integer } from '../client-options.ts';
 import { asProgram, inBackground } from '../diagnostics/call-context.ts';
+import { warnEscaped } from '../diagnostics/warn-escaped.ts';
 import { LinkedSignal } from '../linked-signal.ts';
 import { isGiven } from '../options/option-names.ts';
 import {
@@ -78,7 +79,7 @@ export class Supervisor {
     this.#caller = caller;
     this.#title = title;
     this.#subject = subject;
-    this.#onError = onError ?? ((error) => process.emitWarning(`${title}: ${textOf(error)}`));
+    this.#onError = onError ?? ((error) => warnEscaped(`${title}: ${textOf(error)}`));
     this.#stopping = new LinkedSignal(signal);
   }
 
@@ -116,7 +117,7 @@ export class Supervisor {
   report(error: unknown): void {
     const call = async (): Promise<unknown> => asProgram(this.#onError, error);
     call().catch((thrown: unknown) => {
-      process.emitWarning(`onError of ${this.#title} has thrown: ${textOf(thrown)}`);
+      warnEscaped(`onError of ${this.#title} has thrown: ${textOf(thrown)}`);
     });
   }
 

@@ -1,5 +1,5 @@
 /** Finds the subject of a public method's errors (a key, lock or job) in the method's arguments. */
-import { isBytes } from '@quorate/protocol/internal/realms';
+import { isBytes } from '@quorate/protocol/realms';
 import { decodeText } from '../bytes.ts';
 import { type ErrorSubject, QuorateError, withSubject } from '../quorate-error.ts';
 
@@ -31,6 +31,7 @@ const finders: readonly (readonly [RegExp, FindSubject])[] = [
     (_, key) => keyOf(key),
   ],
   [/^(range|rangePage|deleteRange|count|liveMap|usage)$/, (_, range) => keyOf(range)],
+  [/^quotas\.(set|remove)$/, (_, prefix) => keyOf(prefix)],
   [/^values\./, (view, key) => ({ key: (view as { prefix: string }).prefix + (textOf(key) ?? '') })],
   [/^(lock|tryLock|campaign|lead|leader|observe)$/, (_, name) => named('lock', name)],
   // An owner's key consists of the lock's name, a slash and the lease id.

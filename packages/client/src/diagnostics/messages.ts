@@ -1,4 +1,4 @@
-import { isError } from '@quorate/protocol/internal/realms';
+import { isError } from '@quorate/protocol/realms';
 import { errorCodes, type Outcome, QuorateError, type QuorateErrorCode } from '../quorate-error.ts';
 
 /**
@@ -94,6 +94,8 @@ export function toTracedError(error: unknown): TracedError {
     const name = isError(error) ? error.name : 'Error';
     return { name, code: null, outcome: 'unknown', message: 'a function of the program has failed' };
   }
-  const { name, code, outcome } = error;
-  return { name, code, outcome, message: quoting.has(code) ? errorCodes[code].meaning : error.message };
+  const { name, code, outcome, key, message } = error;
+  // A key may be a secret, such as a session id.
+  const isQuoting = quoting.has(code) || (key !== undefined && message.includes(JSON.stringify(key)));
+  return { name, code, outcome, message: isQuoting ? errorCodes[code].meaning : message };
 }

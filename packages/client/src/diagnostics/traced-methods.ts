@@ -90,11 +90,7 @@ function countingRuns(call: TracedCall, work: unknown): unknown {
   };
 }
 
-/** The names of all calls, for the list of the public surface. */
-export const callNames: Set<string> = new Set();
-
 function published(method: string, plain: Method): Method {
-  callNames.add(method);
   const workIndex = workIndexes[method];
   return function (...values) {
     const call = new OpenCall(method);

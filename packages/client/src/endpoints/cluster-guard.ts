@@ -3,7 +3,7 @@ import type { Endpoint } from '../transport/endpoint.ts';
 import { otherCluster, toFailure, type TransportFailure } from '../transport/transport-failure.ts';
 import type { Login } from '../sessions/login.ts';
 
-/** A timeline of a cluster, as a response header names it. Servers report no history id below cluster version 5. */
+/** A timeline of a cluster, as a response header names it. etcd reports no history id. */
 export type Timeline = { readonly clusterId: bigint; historyId?: bigint | undefined };
 
 /** What requests name before the first answer. */
@@ -29,9 +29,8 @@ export function areDifferent(one: Timeline, other: Timeline): boolean {
  * that id sets it.
  *
  * The client moves to another cluster in two cases: that cluster was restored from the client's cluster, or it was
- * restored from any source and answers at an endpoint where the client's cluster did. etcd and earlier releases refuse
- * nothing and report no origin, so for them the endpoint alone decides. A client never returns to a timeline that it
- * has left.
+ * restored from any source and answers at an endpoint where the client's cluster did. etcd refuses nothing and reports
+ * no origin, so there the endpoint alone decides. A client never returns to a timeline that it has left.
  */
 export class ClusterGuard {
   readonly #login: Login;

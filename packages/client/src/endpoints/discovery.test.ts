@@ -4,7 +4,7 @@ import { isIP } from 'node:net';
 import test from 'node:test';
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import { CertificateAuthority } from '@quorate/certificates';
-import { Member } from '@quorate/protocol/internal';
+import { Member } from '@quorate/protocol';
 import { QuorateError } from '../quorate-error.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { serveByTls } from '../testing/serve-by-tls.ts';

@@ -7,7 +7,7 @@ import {
   operationsService,
   sessionsService,
   WireError,
-} from '@quorate/protocol/internal';
+} from '@quorate/protocol';
 import type { Connection } from '../transport/connection.ts';
 import { askOnce } from '../transport/ask-once.ts';
 import type { Sendable } from './sendable.ts';

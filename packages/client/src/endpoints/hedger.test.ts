@@ -11,7 +11,7 @@ import {
   PutManyResponse,
   PutResponse,
   sessionsService,
-} from '@quorate/protocol/internal';
+} from '@quorate/protocol';
 import { QuorateClient, type QuorateClientOptions } from '../index.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import type { Connection, MessageStream, UnaryAttempt, UnaryResult } from '../transport/connection.ts';
@@ -325,7 +325,7 @@ test('the outcome of a refused write is unknown if that of its copy is', async (
     a.isSilent = true;
     b.refusals.set(method, refusal(grpcStatus.unavailable, 'quorate: the disk hangs', true));
     a.refusals.set(method, refusal(grpcStatus.permissionDenied, 'etcdserver: permission denied'));
-    const puts = Promise.all(Array.from({ length: count }, () => client.put('k', 'v')));
+    const puts = Promise.all(Array.from({ length: count }, (_, at) => client.put(`k${at}`, 'v')));
     await after(100, puts);
     a.wake();
     assert.equal((await after(0, puts)).code, 'unknown-outcome');

@@ -1,4 +1,4 @@
-import { authService, operationsService } from '@quorate/protocol/internal';
+import { authService, operationsService } from '@quorate/protocol';
 import { setAnswerTimer } from '../clock.ts';
 import { rejected } from '../quorate-error.ts';
 import type { UnaryResult } from '../transport/connection.ts';

@@ -1,4 +1,4 @@
-import { maintenanceService, type ResponseHeader, type StatusResponse } from '@quorate/protocol/internal';
+import { maintenanceService, type ResponseHeader, type StatusResponse } from '@quorate/protocol';
 import type { Settings } from '../client-options.ts';
 import { areDifferent, noHistory } from './cluster-guard.ts';
 import type { EndpointSet, Route } from './endpoint-set.ts';

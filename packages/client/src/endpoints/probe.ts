@@ -1,4 +1,4 @@
-import { health, healthService, kvService, OperationMethod } from '@quorate/protocol/internal';
+import { health, healthService, kvService, OperationMethod } from '@quorate/protocol';
 import type { Connection } from '../transport/connection.ts';
 import { isForUser, wantsLogin } from '../transport/transport-failure.ts';
 import { askOnce } from '../transport/ask-once.ts';

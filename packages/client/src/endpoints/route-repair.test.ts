@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { grpcStatus, localStatus } from '@quorate/grpc/client';
-import { authService, expiringService, healthService, sessionsService } from '@quorate/protocol/internal';
+import { authService, expiringService, healthService, sessionsService } from '@quorate/protocol';
 import { QuorateClient, type QuorateClientOptions } from '../index.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import {

@@ -1,5 +1,5 @@
-import { messageOf } from '@quorate/protocol/internal/realms';
-import type { Cron } from 'croner';
+import { messageOf } from '@quorate/protocol/realms';
+import type { Cron, CronDate } from 'croner';
 import { QuorateError } from '../quorate-error.ts';
 
 /**
@@ -9,21 +9,28 @@ import { QuorateError } from '../quorate-error.ts';
  */
 export class DueTimes {
   readonly #cron: Cron;
+  /** Null if the job is due in every hour of elapsed time, or the zone is UTC. */
+  readonly #toLocal: ((date: Date) => CronDate) | null;
 
-  private constructor(cron: Cron) {
+  private constructor(cron: Cron, toLocal: ((date: Date) => CronDate) | null) {
     this.#cron = cron;
+    this.#toLocal = toLocal;
   }
 
   /** Rejects with `invalid-argument` if the expression or the time zone is invalid, or the expression is never due. */
   static async of(expression: string, timeZone: string): Promise<DueTimes> {
     // Import croner lazily, because most programs have no jobs.
-    const { Cron } = await import('croner');
+    const { Cron, CronDate, CronPattern } = await import('croner');
     try {
       const options = { timezone: timeZone, mode: '5-or-6-parts', fixedTimeRule: 'no-wildcard' } as const;
       const cron = new Cron(expression, options);
       // croner also accepts a single date. Refuse that, because a job that is due only once would end with an error.
       if (cron.getOnce() !== null) throw new TypeError('this is a single date');
-      if (cron.nextRun() !== null) return new DueTimes(cron);
+      const { isFixedTime, hour } = new CronPattern(expression, timeZone, options);
+      // `hour` has a flag for each hour of the day, which is 0 if the job is not due in that hour.
+      const isLocal = timeZone !== 'UTC' && (isFixedTime || hour.includes(0));
+      const toLocal = isLocal ? (date: Date): CronDate => new CronDate(date, cron.options.timezone) : null;
+      if (cron.nextRun() !== null) return new DueTimes(cron, toLocal);
     } catch (error) {
       const reason = messageOf(error);
       const message = `not a cron expression in the time zone ${timeZone}: ${JSON.stringify(expression)}: ${reason}`;
@@ -32,9 +39,21 @@ export class DueTimes {
     throw new QuorateError('invalid-argument', `the cron expression ${expression} is never due`);
   }
 
-  /** The first due time after `dateMs`. Infinity if there is none. */
-  after(dateMs: number): number {
-    return this.#cron.nextRun(new Date(dateMs))?.getTime() ?? Number.POSITIVE_INFINITY;
+  /** The first due time after `moment`, which is a date in milliseconds or a `localTime`. Infinity if there is none. */
+  after(moment: number | string): number {
+    const next = this.#cron.nextRun(typeof moment === 'string' ? moment : new Date(moment));
+    return next?.getTime() ?? Number.POSITIVE_INFINITY;
+  }
+
+  /**
+   * What the zone's clocks show at a due time, such as `2027-01-15T03:00:00`. Processes whose tables of zones differ
+   * disagree about the instant of a fixed local time, but agree about this text. Undefined for UTC, and for a
+   * job that is due in every hour.
+   */
+  localTime(dueMs: number): string | undefined {
+    if (this.#toLocal === null) return undefined;
+    const { year, month, day, hour, minute, second } = this.#toLocal(new Date(dueMs));
+    return new Date(Date.UTC(year, month, day, hour, minute, second)).toISOString().slice(0, 19);
   }
 
   /** The last due time at or before `dateMs`. -Infinity if there is none. */

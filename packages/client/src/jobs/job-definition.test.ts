@@ -1,11 +1,18 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { defineJob, hasSameRules, type JobRules, nextDueMs, replaceDefinition } from './job-definition.ts';
+import {
+  defineJob,
+  hasSameRules,
+  type JobRules,
+  nextDueMs,
+  replaceDefinition,
+  turnAt,
+} from './job-definition.ts';
 
 /** The next due time of a job that is due every ten seconds, in seconds. */
 async function next(rules: JobRules, after: number, now: number, since = 0): Promise<number> {
   const job = await defineJob('*/10 * * * * *', rules, since * 1000);
-  return (await nextDueMs(job, after * 1000, now * 1000)) / 1000;
+  return (await nextDueMs(job, { dueAt: new Date(after * 1000) }, now * 1000)) / 1000;
 }
 
 test('of the due times that were missed, the latest or all have their turn', async () => {
@@ -43,4 +50,57 @@ test('only another expression or time zone decides anew since when times are due
   assert.equal(await sinceMs('* * * * *', { attemptsMax: 2 }), 1);
   assert.equal(await sinceMs('* * * * *', { timeZone: 'Europe/Berlin' }), 2);
   assert.equal(await sinceMs('*/2 * * * *', {}), 2);
+});
+
+test("a zone is refused if it would mean the host's zone, or is an abbreviation outside the IANA database", async () => {
+  for (const timeZone of ['', ' ', null, false, 60, 'BST', 'ist', 'PST', 'CEST', 'local'])
+    await assert.rejects(defineJob('0 3 * * *', { timeZone }, 0), { code: 'invalid-argument' });
+  for (const timeZone of [
+    'UTC',
+    'utc',
+    'CET',
+    'Japan',
+    'Asia/Kolkata',
+    'Europe/Kyiv',
+    'Etc/GMT+1',
+    'EST5EDT',
+  ])
+    assert.equal((await defineJob('0 3 * * *', { timeZone }, 0)).timeZone, timeZone);
+});
+
+test('a job that was stored with a zone that is refused now stays readable', async () => {
+  const job = await defineJob('* * * * *', {}, 0);
+  for (const timeZone of ['', null, 'BST'])
+    assert.equal(await nextDueMs({ ...job, timeZone }, null, 0), 60_000);
+});
+
+test('a fixed local time has one turn, although the process that ran it knew other rules for the zone', async () => {
+  const iso = (ms) => new Date(ms).toISOString().slice(0, 16);
+  // Lagos has UTC+1 all year, and Johannesburg UTC+2. They stand for other rules of Berlin.
+  for (const [expression, otherRules, ranAt, next] of [
+    ['0 3 * * *', 'Africa/Johannesburg', '2026-01-15T01:00Z', '2026-01-16T02:00'],
+    ['0 3,15 * * *', 'Africa/Johannesburg', '2026-01-15T01:00Z', '2026-01-15T14:00'],
+    ['0 3 * * *', 'Africa/Lagos', '2026-07-15T02:00Z', '2026-07-16T01:00'],
+    ['30 2 * * *', 'Africa/Johannesburg', '2026-03-29T00:30Z', '2026-03-30T00:30'],
+    ['30 2,3 * * *', 'Europe/Berlin', '2026-03-29T01:00Z', '2026-03-29T01:30'],
+    ['30 2 * * *', 'Europe/Berlin', '2026-10-25T00:30Z', '2026-10-26T01:30'],
+    ['15,45 2 * * *', 'Europe/Berlin', '2026-10-25T00:15Z', '2026-10-25T00:45'],
+    ['0 */6 * * *', 'Africa/Johannesburg', '2026-01-15T04:00Z', '2026-01-15T11:00'],
+    ['*/30 3 * * *', 'Africa/Johannesburg', '2026-01-15T01:30Z', '2026-01-16T02:00'],
+    ['*/30 2 * * *', 'Europe/Berlin', '2026-10-25T00:30Z', '2026-10-25T01:00'],
+    ['*/30 2 * * *', 'Europe/Berlin', '2026-10-25T01:00Z', '2026-10-25T01:30'],
+    ['0 * * * *', 'Africa/Johannesburg', '2026-01-15T01:00Z', '2026-01-15T02:00'],
+  ]) {
+    const job = await defineJob(expression, { timeZone: 'Europe/Berlin' }, 0);
+    const latest = await turnAt({ ...job, timeZone: otherRules }, Date.parse(ranAt));
+    assert.equal(iso(await nextDueMs(job, latest, Date.parse(ranAt))), next, `${expression} after ${ranAt}`);
+  }
+});
+
+test("the local time of a run does not count after the job's zone has changed", async () => {
+  const before = await defineJob('0 3 * * *', { timeZone: 'Asia/Tokyo' }, 0);
+  const latest = await turnAt(before, Date.parse('2026-01-14T18:00Z'));
+  const changedMs = Date.parse('2026-01-14T19:00Z');
+  const job = await defineJob('0 3 * * *', { timeZone: 'Europe/Berlin' }, changedMs);
+  assert.equal(await nextDueMs(job, latest, changedMs), Date.parse('2026-01-15T02:00Z'));
 });

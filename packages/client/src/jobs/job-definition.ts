@@ -7,7 +7,7 @@ import { describeArgument, QuorateError } from '../quorate-error.ts';
  * the job, all of them follow the rules of the process that scheduled it last.
  */
 export type JobRules = {
-  /** The time zone of the expression, such as `Europe/Berlin`. Default `UTC`. */
+  /** The time zone of the expression, by its name in the IANA database, such as `Europe/Berlin`. Default `UTC`. */
   readonly timeZone?: string;
   /**
    * How to handle due times that were missed because no process was running, the cluster was unreachable, or the
@@ -37,9 +37,21 @@ export type JobDefinition = Required<Omit<JobRules, 'lateMaxMs'>> & {
   readonly since: string;
 };
 
+/** Node.js also accepts Java's other names of three letters, in which BST is Bangladesh. These are the IANA database's. */
+const threeLetterZones = /^(?:UTC|UCT|GMT|CET|EET|MET|WET|EST|HST|MST|PRC|ROC|ROK)$/i;
+
+/** Refuses a zone that would mean the host's zone, or an unexpected one. `DueTimes` refuses unknown names. */
+function checkTimeZone(zone: unknown): void {
+  if (typeof zone === 'string' && zone !== '' && (!/^[a-z]{3}$/i.test(zone) || threeLetterZones.test(zone)))
+    return;
+  const message = `timeZone must be a name of the IANA database, such as Europe/London, got ${describeArgument(zone)}. Leave it out for UTC`;
+  throw new QuorateError('invalid-argument', message);
+}
+
 /** Checks the expression and the rules, and fills in the defaults. Rejects with `invalid-argument`. */
 export async function defineJob(expression: string, rules: JobRules, dateMs: number): Promise<JobDefinition> {
   const { timeZone = 'UTC', missed = 'latest', lateMaxMs, attemptsMax = 1 } = rules;
+  checkTimeZone(timeZone);
   await DueTimes.of(expression, timeZone);
   if (missed !== 'latest' && missed !== 'all') {
     const message = `missed must be "latest" or "all", got ${describeArgument(missed)}`;
@@ -74,14 +86,32 @@ export function isTooLate({ lateMaxMs }: JobDefinition, dueAt: Date, dateMs: num
   return lateMaxMs !== null && dateMs - dueAt.getTime() > lateMaxMs;
 }
 
+/** A due time, and the latest fixed local time that has had its turn by then. */
+export type Turn = { readonly dueAt: Date; readonly localTime?: string | undefined };
+
+/** The local time of `latest`, unless it belongs to an earlier expression or time zone. */
+export function handledLocalTime(job: JobDefinition, latest: Turn | null): string | undefined {
+  return latest !== null && latest.dueAt.getTime() > Date.parse(job.since) ? latest.localTime : undefined;
+}
+
 /**
- * Returns the due time that the job should handle next, or Infinity if there is none. Only due times after `afterMs`
- * are considered. `dateMs` is the current time, and the result is earlier than `dateMs` if a due time was missed. All
- * times are in milliseconds since 1970.
+ * Returns the due time that the job should handle after `latest`, or Infinity if there is none. `dateMs` is the current
+ * time, and the result is earlier than `dateMs` if a due time was missed. All times are in milliseconds since 1970.
  */
-export async function nextDueMs(job: JobDefinition, afterMs: number, dateMs: number): Promise<number> {
+export async function nextDueMs(job: JobDefinition, latest: Turn | null, dateMs: number): Promise<number> {
   const dueTimes = await DueTimes.of(job.expression, job.timeZone);
+  const latestMs = latest?.dueAt.getTime() ?? Number.NEGATIVE_INFINITY;
   const tooLateMs = job.lateMaxMs === null ? Number.NEGATIVE_INFINITY : dateMs - job.lateMaxMs - 1;
-  const next = dueTimes.after(Math.max(afterMs, Date.parse(job.since), tooLateMs));
+  const localTime = handledLocalTime(job, latest);
+  const next = Math.max(
+    dueTimes.after(Math.max(latestMs, Date.parse(job.since), tooLateMs)),
+    localTime === undefined ? Number.NEGATIVE_INFINITY : dueTimes.after(localTime),
+  );
   return job.missed === 'latest' && next <= dateMs ? dueTimes.latestUntil(dateMs) : next;
+}
+
+/** The turn of a due time that `nextDueMs` has returned. */
+export async function turnAt(job: JobDefinition, dueMs: number): Promise<Turn> {
+  const dueTimes = await DueTimes.of(job.expression, job.timeZone);
+  return { dueAt: new Date(dueMs), localTime: dueTimes.localTime(dueMs) };
 }

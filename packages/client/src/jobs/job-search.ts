@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
-import { browseService, type ListEntry, ListRequest } from '@quorate/protocol/internal';
-import { readFittingPage } from '@quorate/protocol/internal/pages';
+import { browseService, type ListEntry, ListRequest } from '@quorate/protocol';
+import { readFittingPage } from '@quorate/protocol/pages';
 import { type CallerOwner, getCaller } from '../administration/cluster-report.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { jobsPrefix } from './job-records.ts';
@@ -13,7 +13,7 @@ export type JobSearch = {
   readonly isComplete: boolean;
 };
 
-/** Limits the search. A member scans up to 100,000 keys per request, and a member of an earlier release up to 1,000. */
+/** Limits the search. A member scans up to 100,000 keys per request. */
 const requestsMax = 200;
 const jobsMax = 10_000;
 const pageKeys = 1_000;

@@ -26,7 +26,6 @@ test('a request that no process takes is withdrawn, also from one that has read 
   await using processes = await JobProcesses.start();
   const client = processes.add();
   await (await schedule(client, () => undefined)).close();
-  await client.jobs.runNow('job');
   const records = new JobRecords(client, 'job');
   const seen = await records.read();
   await assert.rejects(client.jobs.trigger('job', { waitMs: 0 }), /no process took the job job/);
@@ -37,6 +36,37 @@ test('a request that no process takes is withdrawn, also from one that has read 
   assert.equal(await records.withdraw(requested), true);
   await using lease = await client.grantLease({ ttlSeconds: 100_000 });
   assert.equal(await records.claim(requested, { dueAt: new Date(1), attempt: 1 }, lease, 1), null);
+});
+
+test('a trigger that gives up leaves the requests of others, and leaves nothing of other triggers', async () => {
+  await using processes = await JobProcesses.start();
+  const client = processes.add();
+  await (await schedule(client, () => undefined)).close();
+  const records = new JobRecords(client, 'job');
+  const giveUp = (): Promise<void> =>
+    assert.rejects(client.jobs.trigger('job', { waitMs: 0 }), {
+      code: 'failed-precondition',
+      outcome: 'none',
+    });
+  await Promise.all([giveUp(), giveUp(), giveUp()]);
+  assert.equal((await records.read()).isRequested, false);
+
+  const ending = new AbortController();
+  let isOver = false;
+  const triggered = client.jobs
+    .trigger('job', { waitMs: 1e9, signal: ending.signal })
+    .finally(() => (isOver = true));
+  const refused = assert.rejects(triggered, { code: 'cancelled', outcome: 'unknown' });
+  await until('the run is requested', async () => (await records.read()).isRequested);
+  await client.jobs.runNow('job');
+  ending.abort();
+  await until('the call ends', () => {
+    if (processes.clock.dateMs() < 1_000) processes.clock.advance(100);
+    return isOver;
+  });
+  await refused;
+  await giveUp();
+  assert.equal((await records.read()).isRequested, true);
 });
 
 test('a cancelled trigger withdraws its request', async () => {

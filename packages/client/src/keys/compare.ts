@@ -1,8 +1,9 @@
 import {
+  type Compare as WireCompare,
   Compare_CompareResult as CompareResult,
   Compare_CompareTarget as CompareTarget,
-  type Compare as WireCompare,
-} from '@quorate/protocol/internal';
+} from '@quorate/protocol';
+import { checkLeaseId } from './lease-id.ts';
 import { type Bytes, toBytes } from '../bytes.ts';
 import { checkRange, type KeyRange, toKeyRange, toWireRange } from './key-range.ts';
 import { noOptions } from '../options/option-names.ts';
@@ -24,6 +25,10 @@ export type CompareProperty = keyof CompareOperands;
 
 /** A condition of a transaction. Create one with `compare`, `exists` or `missing`. */
 export type Comparison = { readonly wire: WireCompare };
+
+export function isComparison(value: unknown): value is Comparison {
+  return (value as Partial<Comparison> | null | undefined)?.wire?.targetUnion !== undefined;
+}
 
 /**
  * A condition on one key, or on every key of a range: `compare('a', 'modRevision', '=', 7)`.
@@ -59,14 +64,14 @@ export function compare<Property extends CompareProperty>(
 
 /** True if the key exists. */
 export function exists(key: Bytes): Comparison {
-  // Do not refuse a second argument, because `Array.from(keys, exists)` passes an index there.
-  noOptions.checkLeniently('exists', arguments[1]);
+  // Accept a number as the second argument, because `Array.from(keys, exists)` passes an index there.
+  if (typeof arguments[1] !== 'number') noOptions.check('exists', arguments[1]);
   return compare(key, 'version', '>', 0);
 }
 
 /** True if the key does not exist. */
 export function missing(key: Bytes): Comparison {
-  noOptions.checkLeniently('missing', arguments[1]);
+  if (typeof arguments[1] !== 'number') noOptions.check('missing', arguments[1]);
   return compare(key, 'version', '=', 0);
 }
 
@@ -99,6 +104,7 @@ function toOperand(property: CompareProperty, operand: Bytes | number | bigint):
       }
       return { $case: 'value', value: toBytes(operand) };
     case 'lease':
+      checkLeaseId('the operand of a comparison of leases, unless it is 0n for none,', operand);
       return { $case: 'lease', lease: operand as bigint };
     case 'version':
       return { $case: 'version', version: toInteger(operand) };

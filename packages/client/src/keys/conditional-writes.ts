@@ -2,7 +2,7 @@
  * Puts and deletions with `held` or `ifRevision`. If the condition is true, they have the same results and errors as
  * unconditional writes.
  */
-import type { DeleteRangeRequest, RequestOp } from '@quorate/protocol/internal';
+import type { DeleteRangeRequest, RequestOp } from '@quorate/protocol';
 import type { Bytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
 import { isGiven } from '../options/option-names.ts';

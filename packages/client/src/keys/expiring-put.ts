@@ -1,4 +1,4 @@
-import { expiringService, OperationMethod } from '@quorate/protocol/internal';
+import { expiringService, OperationMethod } from '@quorate/protocol';
 import type { Bytes } from '../bytes.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';

@@ -2,22 +2,22 @@
  * Implements the option `held`, which turns a write into a transaction. The transaction's condition is that the caller
  * still holds a lock or is still the leader of an election.
  */
-import { kvService, type TxnRequest, type TxnResponse } from '@quorate/protocol/internal';
+import { kvService, type TxnRequest, type TxnResponse } from '@quorate/protocol';
 import { type CallOptions, callNames } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { timeLimitOf } from '../calls/prepared-call.ts';
 import { type NameList, OptionNames } from '../options/option-names.ts';
-import { QuorateError } from '../quorate-error.ts';
-import type { Comparison } from './compare.ts';
+import { describeType, QuorateError } from '../quorate-error.ts';
+import { type Comparison, isComparison } from './compare.ts';
 
 /** The option `held`, which all writes accept, including those of a `Tx`. */
 export type HeldOptions = {
   /**
    * Makes the write conditional: the caller must still own a lock, the leadership of an election, or a run of a job.
    * Pass the `held` property of the lock, leadership or run. If the ownership is lost, nothing is written, and the call
-   * rejects with `not-owner`.
+   * rejects with `not-owner`. To write without a condition, leave the option out: `undefined` is refused.
    */
-  readonly held?: Comparison | undefined;
+  readonly held?: Comparison;
 };
 
 /** The options of every call that writes keys. */
@@ -26,10 +26,10 @@ export type WriteOptions = CallOptions & HeldOptions;
 export const heldNames: NameList<HeldOptions> = {
   held: {
     findNestedProblem: (where, path, value) =>
-      // Accept false, so that `held: isGuarded && lock.held` works.
-      value !== false && (value as Partial<Comparison>).wire === undefined
-        ? `${where}: ${path} must be the \`held\` of a lock or a leadership`
-        : null,
+      isComparison(value)
+        ? null
+        : `${where}: ${path} must be the \`held\` of a lock or a leadership, got ${describeType(value)}. ` +
+          'To write without a condition, leave the option out.',
   },
 };
 
@@ -55,7 +55,7 @@ export function sharedLimit(
   return () => ({
     timeoutMs: Math.max(1, Math.ceil(deadlineMs - settings.clock.nowMs())),
     signal: options.signal,
-    held: options.held,
+    ...(options.held && { held: options.held }),
   });
 }
 
@@ -80,6 +80,8 @@ export async function sendIfHeld(
     compare: [held.wire],
     success: isNested ? [{ request: { $case: 'requestTxn', requestTxn: plain } }] : plain.success,
     failure: [],
+    // Only the level of the outermost transaction counts.
+    reserveLevel: plain.reserveLevel,
   };
   const answer = await caller.write(kvService.methods.txn, request, options).catch((error: unknown) => {
     // When `plain` is nested, the server counts `plain` itself as operation 0, and numbers the operations inside it

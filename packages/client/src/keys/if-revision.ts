@@ -1,36 +1,20 @@
 /** The option `ifRevision`: a write of one key takes effect only if the key still has that revision. */
 import type { Bytes } from '../bytes.ts';
-import { isGiven } from '../options/option-names.ts';
-import { QuorateError } from '../quorate-error.ts';
+import type { NameList } from '../options/option-names.ts';
+import { describeArgument, QuorateError } from '../quorate-error.ts';
 import { compare, type Comparison } from './compare.ts';
 import { natural } from './read-options.ts';
 
-const warned = new Set<string>();
-
-/**
- * The revision that these options require, or undefined if they require none.
- *
- * Only `put` and `delete` require a number. Other calls ignored the option in earlier releases, so working programs
- * pass them a bigint, the digits from a form, an ETag, or the `false` of `isChecked && revision`. Any other value, such
- * as `''`, `'*'` or -1, sets no condition and causes a warning.
- */
-export function requiredRevision(options: { readonly ifRevision?: unknown } | null): number | undefined {
-  const given = options?.ifRevision;
-  if (!isGiven(given) || given === false) return undefined;
-  const digits = typeof given === 'string' ? /^(?:(\d+)|(?:W\/)?"(\d+)")$/.exec(given) : null;
-  const whole = digits?.[1] ?? digits?.[2] ?? (typeof given === 'bigint' ? given : undefined);
-  const revision = whole === undefined ? given : Number(whole);
-  if (typeof revision === 'number' && Number.isSafeInteger(revision) && revision >= 0) return revision;
-  warnOfRevision('ifRevision is not a revision, so the write has no condition. Give a whole number from 0.');
-  return undefined;
-}
-
-/** Warns that an `ifRevision` does not protect its write. Each distinct message is emitted only once. */
-export function warnOfRevision(message: string): void {
-  if (warned.has(message)) return;
-  warned.add(message);
-  process.emitWarning(message, { type: 'QuorateWarning', code: 'QUORATE_IF_REVISION' });
-}
+export const revisionNames: NameList<{ readonly ifRevision?: number }> = {
+  ifRevision: {
+    findNestedProblem: (where, path, value) =>
+      Number.isSafeInteger(value) && (value as number) >= 0
+        ? null
+        : `${where}: ${path} must be an integer of at least 0, got ${describeArgument(value)}. ` +
+          'Give the revision of the entry, or 0 if the key must be missing: entry?.revision ?? 0. ' +
+          'To write without a condition, leave the option out.',
+  },
+};
 
 /**
  * The condition that the key's `modRevision` is `revision`, which is 0 for a missing key. Throws `invalid-argument`.

@@ -1,8 +1,8 @@
-import { kvService, type TxnRequest, type TxnResponse } from '@quorate/protocol/internal';
+import { kvService, type TxnRequest, type TxnResponse } from '@quorate/protocol';
 import type { Bytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
 import { sendIfHeld, type WriteOptions } from './held.ts';
-import { hasRevision, requiredRevision, staleRevision } from './if-revision.ts';
+import { hasRevision, staleRevision } from './if-revision.ts';
 import { type IncrementOptions, type RevisionOptions, toIncrementRequest } from './operation.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { lacksOwnOperations } from '../transport/own-operations.ts';
@@ -18,7 +18,7 @@ export function increment(
   options: IncrementOptions & RevisionOptions & WriteOptions,
 ): Promise<number> {
   const requestIncrement = toIncrementRequest(key, by, options);
-  const ifRevision = requiredRevision(options);
+  const { ifRevision } = options;
   const request: TxnRequest = {
     compare: ifRevision === undefined ? [] : [hasRevision(key, ifRevision).wire],
     success: [{ request: { $case: 'requestIncrement', requestIncrement } }],
@@ -38,8 +38,8 @@ export function increment(
 }
 
 /**
- * Rethrows `key-not-found` as `unimplemented`, and any other error unchanged. Earlier releases decode an increment or a
- * put with a TTL as an empty operation, and answer it with "key not found".
+ * Rethrows `key-not-found` as `unimplemented`, and any other error unchanged. etcd decodes an increment or a put with a
+ * TTL as an empty operation, and answers it with "key not found".
  */
 export function rejectAsUnsupported(error: unknown): never {
   if (!(error instanceof QuorateError) || error.code !== 'key-not-found') throw error;

@@ -1,4 +1,4 @@
-import { kvService } from '@quorate/protocol/internal';
+import { kvService } from '@quorate/protocol';
 import { type Bytes, toBytes } from '../bytes.ts';
 import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';

@@ -1,25 +1,16 @@
-import { leaseService, type RequestOp } from '@quorate/protocol/internal';
+import { leaseService, type RequestOp } from '@quorate/protocol';
 import type { Bytes } from '../bytes.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { Reservation } from '../calls/reservation.ts';
 import { QuorateError } from '../quorate-error.ts';
-import { compare, exists } from './compare.ts';
+import { exists } from './compare.ts';
 import { sharedLimit, toWriteOptions, type WriteOptions } from './held.ts';
-import { hasRevision, requiredRevision, staleRevision } from './if-revision.ts';
+import { hasRevision, staleRevision } from './if-revision.ts';
 import { readPage } from './read-page.ts';
-import type { KeyValue } from './key-value.ts';
 import { createLease, readLeaseStatus } from './lease-calls.ts';
 import { operation, type RevisionOptions, toExpiringPut, toPutRequest } from './operation.ts';
 import { Transaction } from './transaction.ts';
-
-/** The largest value that `putAgain` resends. Resending a larger value would cost more than a second write. */
-const resentMaxBytes = 64 * 1024;
-const refusalsOfPutAgain: readonly QuorateError['code'][] = [
-  'unimplemented',
-  'cluster-version-too-low',
-  'request-too-large',
-];
 
 /** Sends one operation on the key. Resolves to false if the key does not exist. */
 type WriteIfExists = (request: RequestOp['request'], options: WriteOptions) => Promise<boolean>;
@@ -47,13 +38,13 @@ export async function changeTtl(
   ttlSeconds: number,
   options: RevisionOptions & WriteOptions,
 ): Promise<boolean> {
-  const ifRevision = requiredRevision(options);
+  const { ifRevision } = options;
   const write: WriteIfExists = (request, limit) => putIfExists(caller, key, request, limit, ifRevision);
   if (ttlSeconds === Infinity) return write(keepingValue(key, 0n), options);
   const requestPutWithTtl = { ...toExpiringPut(key, '', ttlSeconds, {}), ignoreValue: true };
   const inOneWrite = (limit: WriteOptions): Promise<boolean> =>
     write({ $case: 'requestPutWithTtl', requestPutWithTtl }, limit);
-  // A cluster that checks the write order has at least version 5, so one write can grant a lease and keep the value.
+  // A cluster that checks the write order can also grant a lease and keep the value in one write. etcd can do neither.
   if (caller.sender.order.isChecked) return inOneWrite(options);
   const remaining = sharedLimit(caller, options);
   // The client's later writes to the key wait until all the following requests are done.
@@ -64,33 +55,7 @@ export async function changeTtl(
   if (entry === undefined && !options.held && !ifRevision) return false;
   // Check again, because a new client learns the cluster version from its first answer.
   if (caller.sender.order.isChecked) return await reservation.write(() => inOneWrite(remaining()), true);
-  const isPut =
-    entry !== undefined &&
-    entry.value.length <= resentMaxBytes &&
-    entry.modRevision === (ifRevision ?? entry.modRevision) &&
-    (await reservation.write(() => putAgain(caller, entry, ttlSeconds, remaining())));
-  return isPut || (await moveToNewLease(caller, reservation, key, ttlSeconds, remaining, write));
-}
-
-/**
- * Puts the same value again with a TTL. At cluster version 4, the lease of such a put ends with the key. Resolves to
- * false if the key has changed, or if the server refuses with one of `refusalsOfPutAgain`.
- */
-async function putAgain(
-  caller: Caller,
-  { key, value, modRevision }: KeyValue,
-  ttlSeconds: number,
-  options: WriteOptions,
-): Promise<boolean> {
-  const transaction = new Transaction(caller)
-    .if(compare(key, 'modRevision', '=', modRevision))
-    .then(operation.put(key, value, { ttlSeconds }));
-  try {
-    return (await transaction.commit(options)).succeeded;
-  } catch (error) {
-    if (error instanceof QuorateError && refusalsOfPutAgain.includes(error.code)) return false;
-    throw error;
-  }
+  return await moveToNewLease(caller, reservation, key, ttlSeconds, remaining, write);
 }
 
 function keepingValue(key: Bytes, lease: bigint): RequestOp['request'] {

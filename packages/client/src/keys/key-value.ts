@@ -1,6 +1,6 @@
 import { Buffer, isUtf8 } from 'node:buffer';
 import type { KeyValue as WireKeyValue } from '@quorate/protocol';
-import { recognizeAcrossCopies } from '@quorate/protocol/internal';
+import { recognizeAcrossCopies } from '@quorate/protocol/runtime';
 import { decodeText } from '../bytes.ts';
 import { printAs, toPrintable } from './printing.ts';
 

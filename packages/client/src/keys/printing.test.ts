@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { inspect } from 'node:util';
-import { Event_EventType as EventType } from '@quorate/protocol/internal';
+import { Event_EventType as EventType } from '@quorate/protocol';
 import { toBytes } from '../bytes.ts';
 import { KeyValue } from './key-value.ts';
 import { WatchEvent } from './watch/watch-event.ts';

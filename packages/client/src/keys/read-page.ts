@@ -1,4 +1,4 @@
-import { kvService } from '@quorate/protocol/internal';
+import { kvService } from '@quorate/protocol';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { KeyRange } from './key-range.ts';

@@ -1,4 +1,4 @@
-import { operationsOf, type RequestOp, type TxnRequest } from '@quorate/protocol/internal';
+import { operationsOf, type RequestOp, type TxnRequest } from '@quorate/protocol';
 import { decodeText } from '../bytes.ts';
 import { QuorateError } from '../quorate-error.ts';
 

@@ -1,13 +1,14 @@
-import { isDeepStrictEqual } from 'node:util';
-import { kvService, type RequestOp, type TxnRequest, type TxnResponse } from '@quorate/protocol/internal';
+import { kvService, type RequestOp, type TxnRequest, type TxnResponse } from '@quorate/protocol';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { UnaryCall } from '../calls/prepared-call.ts';
+import { reserveLevelOf } from '../calls/reserve-option.ts';
 import type { Comparison } from './compare.ts';
 import { notOwner, sendIfHeld, type WriteOptions, writeOptions } from './held.ts';
 import { rejectAsUnsupported } from './increment.ts';
 import { fromWireRange } from './key-range.ts';
 import {
+  checkParts,
   type Operation,
   operation,
   type OperationResult,
@@ -15,7 +16,7 @@ import {
   toTxnRequest,
 } from './operation.ts';
 import { addRefusedKey } from './refused-operation.ts';
-import { describeType, QuorateError } from '../quorate-error.ts';
+import { QuorateError } from '../quorate-error.ts';
 import { has, isOwn } from '../transport/own-operations.ts';
 
 export type TransactionResult = {
@@ -54,7 +55,7 @@ export class Transaction {
 
   /** Adds conditions. Without conditions, the operations of `then` always run. */
   if(...conditions: readonly Comparison[]): this {
-    this.#parts.conditions.push(...checked('if', conditions));
+    this.#parts.conditions.push(...checkParts('each argument of if()', 'condition', conditions));
     return this;
   }
 
@@ -67,13 +68,13 @@ export class Transaction {
     if (operations.some((each) => typeof each === 'function')) {
       throw new QuorateError('invalid-argument', 'a transaction is not a promise: await its commit()');
     }
-    this.#parts.success.push(...checked('then', operations));
+    this.#parts.success.push(...checkParts('each argument of then()', 'operation', operations));
     return this;
   }
 
   /** Adds operations that run if a condition is false. */
   else(...operations: readonly Operation[]): this {
-    this.#parts.failure.push(...checked('else', operations));
+    this.#parts.failure.push(...checkParts('each argument of else()', 'operation', operations));
     return this;
   }
 
@@ -86,15 +87,11 @@ export class Transaction {
    * - If the lock or the leadership is lost, neither `then` nor `else` runs, and the call rejects with `not-owner`.
    * - A transaction that writes, and has conditions or `else` operations, is nested in one that checks `held`. This
    *   lowers its limits from 128 to 127 conditions, and to 127 operations in each list.
-   * - If you also pass the same `held` to `if`, the option is ignored, and `held` is an ordinary condition. If the lock
-   *   or the leadership is lost, the transaction runs `else`.
    */
   async commit(options: WriteOptions = {}): Promise<TransactionResult> {
     writeOptions.check('commit', options, arguments[1]);
     const { request, isRead } = toTxnRequest(this.#parts);
-    const isCondition =
-      options.held && request.compare.some((each) => isDeepStrictEqual(each, options.held?.wire));
-    const held = isCondition ? undefined : options.held;
+    const { held } = options;
     if (!isRead) return sendTransaction(this.#caller, { request, kind: 'session-write' }, options, held);
     const result = sendTransaction(this.#caller, { request, kind: 'read' }, options);
     return held ? result.then((read) => checkHeld(this.#caller, held, options).then(() => read)) : result;
@@ -114,10 +111,11 @@ export function sendTransaction(
   options: CallOptions,
   held?: Comparison,
 ): Promise<TransactionResult> {
-  const { request } = call;
+  const reserveLevel = call.kind === 'read' ? undefined : reserveLevelOf(options);
+  const request = reserveLevel === undefined ? call.request : { ...call.request, reserveLevel };
   const answered = held
     ? sendIfHeld(caller, request, held, options)
-    : caller.call({ ...call, method: kvService.methods.txn, to: 'leader' }, options);
+    : caller.call({ ...call, request, method: kvService.methods.txn, to: 'leader' }, options);
   return answered.then(toTransactionResult, (error: unknown) => {
     addRefusedKey(error, request);
     // A server that does not know Quorate's own operations (increment, and put with a TTL) answers them with
@@ -152,22 +150,4 @@ export function toTransactionResult({ succeeded, header, responses }: TxnRespons
 
 function keepsLease({ request }: RequestOp): boolean {
   return request?.$case === 'requestPut' && request.requestPut.ignoreLease;
-}
-
-/**
- * Refuses arguments that are not conditions or operations, such as an array, an options object, or the promise of
- * `client.put`.
- */
-function checked<Part extends Comparison | Operation>(
-  where: string,
-  parts: readonly Part[],
-): readonly Part[] {
-  if (parts.every((part) => part?.wire !== undefined)) return parts;
-  const wanted =
-    where === 'if'
-      ? 'a condition from compare(), exists() or missing()'
-      : 'an operation, such as operation.put(key, value)';
-  const wrong = parts.find((part) => part?.wire === undefined);
-  const message = `each argument of ${where}() must be ${wanted}, got ${describeType(wrong)}`;
-  throw new QuorateError('invalid-argument', message);
 }

@@ -1,6 +1,6 @@
-import { browseService, kvService, type PastVersion } from '@quorate/protocol/internal';
-import { readFittingPage } from '@quorate/protocol/internal/pages';
-import { codeOf } from '@quorate/protocol/internal/realms';
+import { browseService, kvService, type PastVersion } from '@quorate/protocol';
+import { readFittingPage } from '@quorate/protocol/pages';
+import { codeOf } from '@quorate/protocol/realms';
 import { type Bytes, toBytes } from '../bytes.ts';
 import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
@@ -27,8 +27,8 @@ export type KeyVersion = {
 export type HistoryEnd = { readonly more: boolean; readonly compactedRevision: number };
 
 const listedMax = 1_000;
-/** A listing has no sizes, so batches of values start small, and grow while the values are small. */
-const batchLimits = { first: 4, growth: 4, max: 64, targetBytes: 4 * 1024 * 1024 };
+/** A listing has no sizes, and small values may follow large ones. So a batch has few values, and fewer if they are large. */
+const batchLimits = { first: 4, growth: 2, max: 8, targetBytes: 4 * 1024 * 1024 };
 /** How often in a row a compaction may overtake a listing. Only the newest version can be overtaken more than twice. */
 const overtakenMax = 10;
 const tooLargeCodes: readonly unknown[] = ['response-too-large', 'answer-too-large', 'too-many-operations'];

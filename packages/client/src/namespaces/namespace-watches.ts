@@ -1,4 +1,4 @@
-import type { Event, WatchCreateRequest } from '@quorate/protocol/internal';
+import type { Event, WatchCreateRequest } from '@quorate/protocol';
 import type { Ongoing } from '../calls/scope.ts';
 import type { WatchSource, WatchPool } from '../keys/watch/watch-pool.ts';
 import {

@@ -10,7 +10,6 @@ import { operation } from '../keys/operation.ts';
 import { QuorateClient } from '../quorate-client.ts';
 import { SharedApi } from '../testing/shared-api.ts';
 import { startClient } from '../testing/start-client.ts';
-import { warningsOf } from '../testing/warnings.ts';
 
 const closed = { code: 'client-closed' };
 const hour = { ttlSeconds: 3_600 };
@@ -277,11 +276,8 @@ test('a prefix is copied, and must be given', async (context) => {
     });
 });
 
-test('the constructor warns of a prefix, refuses that of ioredis, and names the method', async () => {
+test('the constructor refuses a prefix, and names the method', async () => {
   const open = (name) => new QuorateClient({ endpoints: '127.0.0.1:1', [name]: 'staging/' });
-  for (const name of ['prefix', 'namespace']) {
-    const [warning] = await warningsOf(async () => open(name).close());
-    assert.match(warning, new RegExp(`ignores the option ${name}.*\\.namespace\\(prefix\\)`));
-  }
-  assert.throws(() => open('keyPrefix'), { code: 'invalid-argument', message: /\.namespace\(prefix\)/ });
+  for (const name of ['prefix', 'namespace', 'keyPrefix'])
+    assert.throws(() => open(name), { code: 'invalid-argument', message: /\.namespace\(prefix\)/ });
 });

@@ -19,6 +19,7 @@ import {
   maintenanceService,
   operationsService,
   type PutRequest,
+  quotasService,
   type RangeResponse,
   reportsService,
   type RequestOp,
@@ -27,7 +28,7 @@ import {
   type TxnResponse,
   versionsService,
   type WatchCreateRequest,
-} from '@quorate/protocol/internal';
+} from '@quorate/protocol';
 import { decodeText } from '../bytes.ts';
 import type { WireRange } from '../keys/key-range.ts';
 import { QuorateError } from '../quorate-error.ts';
@@ -36,10 +37,12 @@ import type { KeyPrefix } from './key-prefix.ts';
 
 type Rewrite<Message> = (prefix: KeyPrefix, message: Message) => Message;
 type Rule<Request, Response> = { readonly request: Rewrite<Request>; readonly response: Rewrite<Response> };
+type HasPrefix = { readonly prefix: Uint8Array };
 type FastOperation = NonNullable<FastWrite['operation']>;
 
 const kv = kvService.methods;
 const auth = authService.methods;
+const quotas = quotasService.methods;
 
 const methodsWithKeys = new Map<string, unknown>([
   rule(kv.range, withRange, innerPage),
@@ -58,14 +61,16 @@ const methodsWithKeys = new Map<string, unknown>([
     keys: status.keys.filter((key) => prefix.has(key)).map((key) => prefix.innerKey(key)),
   })),
   rule(browseService.methods.versions, withKey, unchanged),
-  rule(
-    browseService.methods.usage,
-    (prefix, request) => ({ ...request, prefix: prefix.before(request.prefix) }),
-    (prefix, usage) => ({
-      ...usage,
-      rows: usage.rows.map((row) => ({ ...row, prefix: prefix.innerKey(row.prefix) })),
-    }),
-  ),
+  rule(browseService.methods.usage, withPrefix, (prefix, usage) => ({
+    ...usage,
+    rows: usage.rows.map((row) => innerPrefix(prefix, row)),
+  })),
+  rule(quotas.set, withPrefix, unchanged),
+  rule(quotas.remove, withPrefix, unchanged),
+  rule(quotas.list, withPrefix, (prefix, list) => ({
+    ...list,
+    quotas: list.quotas.map((quota) => innerPrefix(prefix, quota)),
+  })),
   rule(
     auth.roleGrantPermission,
     (prefix, grant) => ({ ...grant, perm: grant.perm && withRange(prefix, grant.perm) }),
@@ -123,6 +128,15 @@ function unchanged<Message>(_: KeyPrefix, message: Message): Message {
 
 function withKey<Message extends { readonly key: Uint8Array }>(prefix: KeyPrefix, message: Message): Message {
   return { ...message, key: prefix.wholeKey(message.key) };
+}
+
+/** Unlike a key, a prefix may be empty. It then means the whole namespace. */
+function withPrefix<Message extends HasPrefix>(prefix: KeyPrefix, message: Message): Message {
+  return { ...message, prefix: prefix.before(message.prefix) };
+}
+
+function innerPrefix<Message extends HasPrefix>(prefix: KeyPrefix, message: Message): Message {
+  return { ...message, prefix: prefix.innerKey(message.prefix) };
 }
 
 function withRange<Message extends WireRange>(prefix: KeyPrefix, message: Message): Message {

@@ -1,4 +1,4 @@
-import { editDistance } from '@quorate/protocol/internal';
+import { editDistance } from '@quorate/text';
 
 /** Maps each of our option names to the names that other libraries use. Case, separators and units do not matter. */
 export type Spellings = Readonly<Record<string, readonly string[]>>;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runInNewContext } from 'node:vm';
-import { OptionNames } from './option-names.ts';
+import { flag, OptionNames } from './option-names.ts';
 import { warningsOf } from '../testing/warnings.ts';
 
 type Options = {
@@ -43,31 +43,36 @@ test('a near miss is refused with the name that was meant', () => {
   assert.equal(check({ only: 'put' }), 'f: only must be one of puts, deletions, got "put"');
 });
 
-test('any other unknown option gives one warning', async () => {
+test('any other unknown option is refused, whatever its value and its neighbours are', () => {
   const check = makeCheck();
-  const warnings = await warningsOf(() => {
-    for (const options of [{ folder: 1 }, { ttlMs: 1 }, { ttl: 1, ttlSeconds: 1 }, { retry: false }]) {
-      assert.deepEqual([check(options), check(options)], [null, null]);
-    }
-  });
   const takes = 'It takes ttlSeconds, timeZone, attemptsMax, holder, only, retry.';
-  assert.deepEqual(warnings, [
-    `f ignores the option folder. ${takes}`,
-    'f ignores the option ttlMs. It is for others.',
-    `f ignores the option ttl. ${takes}`,
-    'f: retry must be an object with baseMs, got false. It is ignored.',
-  ]);
-  assert.match(check({ ttl: 1 }) ?? '', /did you mean/);
+  for (const folder of [1, 0, false, '', Number.NaN])
+    assert.equal(check({ folder }), `f has no option folder. ${takes}`);
+  assert.equal(check({ ttlMs: 1 }), 'f has no option ttlMs. It is for others.');
+  assert.equal(check({ ttl: 1, ttlSeconds: 1 }), 'f has no option ttl: did you mean ttlSeconds?');
+  assert.equal(check({ retry: false }), 'f: retry must be an object with baseMs, got false');
+  assert.equal(check(Object.create({ folder: 1 })), `f has no option folder. ${takes}`);
 });
 
-test('warnings end after 64 names, and refusals do not', async () => {
+test('a guard that the function lacks is refused even without a value', () => {
   const check = makeCheck();
+  assert.match(check({ held: undefined }) ?? '', /^f has no option held/);
+  assert.match(check({ ifRevision: null }) ?? '', /^f has no option ifRevision/);
+});
+
+test('a flag takes only true and false', () => {
+  const names = new OptionNames<{ quick?: unknown }>({ quick: flag });
+  for (const quick of [true, false, undefined, null]) assert.equal(names.findProblem('f', { quick }), null);
+  assert.equal(names.findProblem('f', { quick: 'false' }), 'f: quick must be true or false, got a string');
+});
+
+test('a lenient check warns once of each problem, and of at most 64', async () => {
+  const names = new OptionNames<object>({});
   const warnings = await warningsOf(() => {
-    for (let index = 0; index < 100; index += 1) check({ [`name${index}`]: 1 });
+    for (let index = 0; index < 200; index += 1) names.checkLeniently('close', { [`name${index >> 1}`]: 1 });
   });
-  assert.equal(warnings.length, 64);
-  assert.match(warnings.at(-1) ?? '', /Further unknown options are not reported/);
-  assert.match(check({ ttl: 1 }) ?? '', /did you mean/);
+  assert.deepEqual([warnings.length, new Set(warnings).size], [64, 64]);
+  assert.equal(warnings[0], 'close has no option name0. It takes no options.');
 });
 
 test('what loses nothing passes in silence', async () => {

@@ -36,15 +36,15 @@ export function predecessorsOf(ticket: WriteTicket): readonly WriteTicket[] | nu
 }
 
 /**
- * The rule for a cluster that checks the order. A write names its predecessors, so it may be sent as soon as they have
- * been sent. Without `departure`, tells whether the write may be sent to some member.
+ * A write names its predecessors, and the cluster checks them, so it may be sent as soon as they have been sent.
+ * Without `departure`, tells whether the write may be sent to some member.
  *
  * A predecessor needs a lower sequence number in the same client session. The cluster counts an abandoned write as
  * finished only once all lower numbers are finished, and those include its own predecessors. The other conditions only
  * avoid refusals: a write is retried only after its predecessors have been. The write need not go to their member,
  * which may lag behind the cluster.
  */
-export function mayFollowChecked(ticket: WriteTicket, departure: Departure | null): boolean {
+export function mayFollow(ticket: WriteTicket, departure: Departure | null): boolean {
   const predecessors = predecessorsOf(ticket);
   // The attempt must name the predecessors that are checked here, so it cannot wait for a connection first.
   if (predecessors === null || departure?.route.connection.isReady === false) return false;
@@ -55,32 +55,6 @@ export function mayFollowChecked(ticket: WriteTicket, departure: Departure | nul
     if (earlier.route?.connection.isReady === false) return false;
     if (departure !== null && (earlier.state === 'batched' || !isBefore(earlier.id, departure.id)))
       return false;
-  }
-  return true;
-}
-
-/**
- * The rule for a cluster that does not check the order. A write may be sent right behind its predecessors, in the same
- * `iteration` of the event loop, to the same member, and in the same lane.
- */
-export function mayFollowInLane(
-  ticket: WriteTicket,
-  departure: Departure | null,
-  iteration: number,
-): boolean {
-  if (ticket.barrier !== null) return false;
-  const batch = departure?.batch ?? null;
-  let route = departure?.route ?? null;
-  // A batch is first sent just after the iteration in which it was filled.
-  if (ticket.state === 'batched') iteration = ticket.iteration;
-  for (let link = ticket.behind; link !== null; link = link.nextBehind) {
-    const earlier = link.earlier?.ticket;
-    if (earlier === undefined || (batch !== null && earlier.batch === batch)) continue;
-    if (ticket.lane === null || earlier.lane !== ticket.lane || mayWriteAgain(earlier, ticket)) return false;
-    if (earlier.state === 'unsent' || earlier.iteration < iteration) return false;
-    if (earlier.route?.connection.isReady === false || (route !== null && earlier.route !== route))
-      return false;
-    route = earlier.route;
   }
   return true;
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import { grpcStatus } from '@quorate/grpc/client';
-import { PutManyRequest } from '@quorate/protocol/internal';
+import { PutManyRequest } from '@quorate/protocol';
 import { operation, QuorateClient, type QuorateClientOptions } from '../index.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { ScriptedVoters } from '../testing/scripted-voters.ts';
@@ -96,16 +96,19 @@ test('the deletion of a range stands between the writes to its keys', async (con
 });
 
 test('all puts that have waited for a hot key leave together', async (context) => {
-  const { client, clock, rounds } = start(context);
-  void client.put('a', '');
-  await settle();
+  const { client, clock, rounds } = await startChecked(context);
+  const reservation = Reflect.get(client, Symbol.for('quorate.reserve'))(['a']);
   for (let count = 0; count < 600; count += 1) void client.put('a', '');
   assert.equal(clock.pending, 1, 'they share a timer');
-  assert.deepEqual(await rounds(), ['Put@1', 'batch batch batch']);
+  reservation[Symbol.dispose]();
+  assert.deepEqual(
+    (await rounds()).map((round) => round.replaceAll(/<\S+/g, '')),
+    ['batch batch batch'],
+  );
   assert.equal(clock.pending, 0);
 });
 
-test('a retry waits for the write before it', async (context) => {
+test('a write waits for the retry of the write before it', async (context) => {
   const { client, open, rounds } = start(context);
   void client.put('a', '');
   void client.delete('a');
@@ -116,12 +119,15 @@ test('a retry waits for the write before it', async (context) => {
 
 test('a retry that ends while it waits for the write before it keeps the unknown outcome of its attempt', async (context) => {
   for (const code of ['unknown-outcome', 'cancelled', 'client-closed']) {
-    const { client, clock, open } = start(context);
+    const { client, clock, open } = await startChecked(context);
     const controller = new AbortController();
-    void client.delete('a');
+    void Promise.allSettled([client.delete('a')]);
     const retried = client.delete('a', { timeoutMs: 1_000, signal: controller.signal });
     await settle();
-    open[1].answer(lost);
+    const [second] = open.splice(1);
+    // The first write pauses after a round of the endpoints, so the second has nothing to follow.
+    for (; open.length > 0; await settle()) open.pop()?.answer(refused);
+    second.answer(lost);
     await settle();
     if (code === 'cancelled') controller.abort();
     else if (code === 'client-closed') void client.close();
@@ -142,15 +148,6 @@ test('a write that is cancelled in a pause has an unknown outcome if any attempt
   assert.equal(open.length, 0, 'it pauses after a round of the endpoints');
   controller.abort();
   await assert.rejects(written, { code: 'cancelled', outcome: 'unknown' });
-});
-
-test('a retry does not follow the write before it to a member that has just refused it', async (context) => {
-  const { client, open, rounds } = start(context);
-  await Promise.all([client.delete('b'), rounds()]);
-  void client.delete('a');
-  void client.delete('a');
-  open.pop()?.answer(refused);
-  assert.deepEqual(await rounds(), ['DeleteRange@2', 'DeleteRange@3']);
 });
 
 test('a write that waits ends without an effect: by its deadline, its signal, the limit, and close', async (context) => {
@@ -174,16 +171,12 @@ test('a write that waits ends without an effect: by its deadline, its signal, th
   assert.deepEqual(await rounds(), ['Put@1']);
 });
 
-test('nothing travels behind a transaction that reads much, because the member delays it', async (context) => {
+test('where the order is not checked, a write waits for the end of the write before it', async (context) => {
   const { client, rounds } = start(context);
   await Promise.all([client.delete('b'), rounds()]);
-  const gets = (length: number) => Array.from({ length }, () => operation.get('b'));
-  for (const reads of [gets(17), [], [operation.range({ prefix: 'b' })], gets(16), []])
-    void client
-      .transaction()
-      .then(operation.put('a', ''), ...reads)
-      .commit();
-  assert.deepEqual(await rounds(), ['Txn@2', 'Txn@3', 'Txn@4', 'Txn@5 Txn@6']);
+  for (let count = 0; count < 2; count += 1) void client.put('a', '');
+  for (let count = 0; count < 2; count += 1) void client.delete('a');
+  assert.deepEqual(await rounds(), ['Put@2', 'Put@3', 'DeleteRange@4', 'DeleteRange@5']);
 });
 
 test('the order holds if the caller fills the array of a key again', async (context) => {
@@ -380,7 +373,7 @@ const laterWrites: Record<string, (client: QuorateClient) => Promise<unknown>> =
 
 for (const isChecked of [false, true]) {
   for (const [name, write] of Object.entries(laterWrites)) {
-    test(`a chunked putMany takes a few steps for each key while ${name} waits, ${isChecked ? 'checked' : 'in lanes'}`, async (context) => {
+    test(`a chunked putMany takes a few steps for each key while ${name} waits, ${isChecked ? 'checked' : 'unchecked'}`, async (context) => {
       const { client, rounds } = start(context, {}, isChecked);
       await Promise.all([client.delete('first'), rounds()]);
       const count = countSteps(context);

@@ -4,9 +4,8 @@ import type { Credentials } from '../transport/connection.ts';
 import { AdmissionQueue, type CallEnd } from '../waiting/admission-queue.ts';
 import type { Deadline, Settle, Wait } from '../waiting/wait.ts';
 import type { WriteId } from './client-session.ts';
-import { type Departure, isBefore, mayFollowChecked, mayFollowInLane, predecessorsOf } from './following.ts';
+import { type Departure, isBefore, mayFollow, predecessorsOf } from './following.ts';
 import { KeyQueues } from './key-queues.ts';
-import type { Lane } from './lanes.ts';
 import { type Destination, KeyLink, WriteTicket } from './write-ticket.ts';
 import { hashOf, isRange, type Span } from './written-keys.ts';
 
@@ -18,7 +17,7 @@ const rangesMax = 128;
 
 export const earlierWriteIsLate = 'no answer in time to an earlier write to the same key';
 const uncheckedHint =
-  'Below cluster version 5, and at etcd, the order of writes to one key costs round trips. Write the key less often, or give up the order with orderWrites: false.';
+  'At etcd, the order of writes to one key costs round trips. Write the key less often, or give up the order with orderWrites: false.';
 const checkedHint = 'Write the key less often, or raise timeoutMs.';
 
 type OrderSettings = {
@@ -66,16 +65,18 @@ export class WriteOrder {
     this.#waitedTooLong = (message, hint) => endpoints.waitedTooLong(message, { hint });
   }
 
-  /** Whether the cluster checks the order. It gets that ability together with its history id, at cluster version 5. */
+  /**
+   * Whether the cluster is known to check the order, as every cluster with a history id does. False at etcd, and before
+   * the client's first answer. A write then waits for the end of its predecessors.
+   */
   get isChecked(): boolean {
     return this.#settings.login.historyId !== undefined;
   }
 
   /** Queues a write. `leave` must follow. */
-  enter(spans: readonly Span[], lane: Lane | null): WriteTicket {
+  enter(spans: readonly Span[]): WriteTicket {
     const offer = this.#takeOffer(spans);
     const ticket = offer?.ticket ?? this.#append(spans);
-    ticket.lane = offer?.isLast === false ? null : lane;
     if (offer === null) return ticket;
     ticket.isLastCall = offer.isLast;
     ticket.lease = spans.find(({ lease = 0n }) => lease !== 0n)?.lease ?? 0n;
@@ -122,15 +123,10 @@ export class WriteOrder {
   /** Whether a write may be sent now as `departure` describes. With null, whether it may be sent to some member. */
   maySend(ticket: WriteTicket, departure: Departure | null): boolean {
     if (ticket.blocker === null) return true;
-    if (ticket.readsFirst) return false;
-    return this.isChecked
-      ? mayFollowChecked(ticket, departure)
-      : mayFollowInLane(ticket, departure, this.#iteration);
+    return this.isChecked && !ticket.readsFirst && mayFollow(ticket, departure);
   }
 
-  /**
-   * The route on which the preceding write has just been sent. Within a lane, a write may follow only on that route.
-   */
+  /** The route on which the preceding write has just been sent. A write may follow there while its own route connects. */
   routeToFollow({ blocker }: WriteTicket): Destination | null {
     return blocker?.state === 'sent' && blocker.iteration === this.#iteration ? blocker.route : null;
   }
@@ -191,7 +187,7 @@ export class WriteOrder {
     if (this.#isClosed) return Promise.reject(closed());
     return new Promise((resolve) => {
       const wait = this.beginWait(ticket, deadline, resolve);
-      if (signal !== undefined) wait.endWith(signal);
+      if (signal) wait.endWith(signal);
     });
   }
 

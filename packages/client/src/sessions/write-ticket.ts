@@ -75,8 +75,6 @@ export class WriteTicket {
   blocker: WriteTicket | null = null;
   /** Whether a write has ever been queued right behind this write, or barred by it. */
   wasFollowed = false;
-  /** The write's `Lane`, used if the cluster does not check the order. Null if the write must not be pipelined. */
-  lane: string | null = null;
 
   state: WriteState = 'unsent';
   /** The write's id, route, batch and iteration of the event loop when it was last batched or sent. */

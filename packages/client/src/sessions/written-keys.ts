@@ -1,4 +1,4 @@
-import { expiringService, kvService, tellEffects, type TxnRequest } from '@quorate/protocol/internal';
+import { expiringService, kvService, tellEffects, type TxnRequest } from '@quorate/protocol';
 
 /** A key or, if `rangeEnd` is not empty, a range, as in the API. */
 export type Span = { readonly key: Uint8Array; readonly rangeEnd?: Uint8Array; readonly lease?: bigint };

@@ -11,7 +11,7 @@ import {
   type ServerUnaryCall,
   type ServiceDefinition,
 } from '@grpc/grpc-js';
-import { ApiError, statusNumbers } from '@quorate/api/internal';
+import { ApiError, statusNumbers } from '@quorate/api';
 import {
   authService,
   browseService,
@@ -31,6 +31,7 @@ import {
   watchService,
 } from '@quorate/protocol';
 import { probeRequest } from '../endpoints/probe.ts';
+import { resetSocket } from '../transport/reset-socket.ts';
 import { FakeWatch } from './fake-watch.ts';
 import { incomingCall, SharedApi } from './shared-api.ts';
 import { testPrefix } from './test-namespace.ts';
@@ -166,7 +167,7 @@ export class FakeMember {
 
   /** Breaks all connections. */
   disconnect(): void {
-    for (const socket of this.#sockets) socket.resetAndDestroy();
+    for (const socket of this.#sockets) resetSocket(socket);
   }
 
   #serve(grpc: Server, methods: Readonly<Record<string, object>>): void {

@@ -8,7 +8,7 @@ import {
   RecordRequest,
   RecordResponse,
   sessionsService,
-} from '@quorate/protocol/internal';
+} from '@quorate/protocol';
 import { decodeText } from '../bytes.ts';
 import {
   type Connection,

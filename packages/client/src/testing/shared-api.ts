@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { ApiMethod, IncomingCall } from '@quorate/api/internal';
+import type { ApiMethod, IncomingCall } from '@quorate/api';
 import { soloApi, SoloMember } from '@quorate/api/testing';
 import {
   auth as permissions,

@@ -3,8 +3,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { decodeText, toBytes } from '../bytes.ts';
 import type { Clock } from '../clock.ts';
 import type { Comparison } from '../keys/compare.ts';
-import type { HeldOptions } from '../keys/held.ts';
-import { requiredRevision } from '../keys/if-revision.ts';
 import { fromWireRange, type KeyRange, nextKey, toWireRange, type WireRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import {
@@ -24,7 +22,10 @@ import { sumOf } from './sum.ts';
 import { entryOf, type Write, WriteSet } from './write-set.ts';
 
 /** The options of a range in a transaction. */
-export type TxRangeOptions = Pick<RangeOptions, 'limit' | 'keysOnly' | 'order' | 'pageSize'>;
+export type TxRangeOptions = Pick<RangeOptions, 'limit' | 'keysOnly' | 'order'> & {
+  /** The most entries to fetch with one request. Default 500. */
+  readonly pageSize?: number;
+};
 
 /** The `ifRevision` condition of a write. It holds if `key` was last changed at `revision`. */
 export type RevisionCondition = { readonly key: Uint8Array; readonly revision: number };
@@ -77,7 +78,7 @@ export class Attempt {
     }
   }
 
-  guard(options: HeldOptions | null): void {
+  guard(options: { readonly held?: Comparison | undefined } | null): void {
     const held = options?.held;
     if (held && !this.guards.some(({ wire }) => isDeepStrictEqual(wire, held.wire))) this.guards.push(held);
   }
@@ -87,7 +88,7 @@ export class Attempt {
    * that write.
    */
   requireRevision(key: Uint8Array, options: RevisionOptions | null): void {
-    const revision = requiredRevision(options);
+    const revision = options?.ifRevision;
     // Add no condition for `ifRevision: 0` on a key that this attempt has already written. Normally 0 means that the
     // key must be missing. But the attempt's own writes have no revision until the commit, so `tx.get` returns them
     // with revision 0. Here the 0 refers to the attempt's own write, and therefore matches.

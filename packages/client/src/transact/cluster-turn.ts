@@ -1,10 +1,4 @@
-import {
-  holdMaxMs,
-  holdMinMs,
-  holdMsFor,
-  operationsService,
-  type TxnRequest,
-} from '@quorate/protocol/internal';
+import { holdMaxMs, holdMinMs, holdMsFor, operationsService, type TxnRequest } from '@quorate/protocol';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { timeLimitOf } from '../calls/prepared-call.ts';
@@ -68,7 +62,7 @@ export class ClusterTurn implements Disposable {
     const { sender } = this.#caller;
     const stays = wantsTurn && this.#failures < attemptsPerTurn && fitsTurn(attemptMs);
     this.nextId = reserves && stays && this.isQueued ? this.#newId() : 0;
-    // Turns need cluster version 5, as do the order checks that `isChecked` reports.
+    // A server has turns if it has the order checks that `isChecked` reports. etcd has neither.
     if (!sender.order.isChecked || (!this.isQueued && !stays)) return send(undefined);
     this.#id ||= this.#newId();
     const holdMs = stays ? holdMsFor(attemptMs) : 0;

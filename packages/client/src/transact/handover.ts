@@ -33,8 +33,8 @@ export function offerHandover({ root, settings }: Caller, name: string, handover
 }
 
 /**
- * Computes `Handover.pause`. If an update needs a second run despite its reserved place, reservations do not help: the
- * members run an older release, or plain writes change the key. Reservations then pause.
+ * Computes `Handover.pause`. If an update needs a second run despite its reserved place, reservations do not help,
+ * because plain writes change the key. Reservations then pause.
  */
 export function pauseOf(previous: Handover | undefined, run: number): number {
   if (previous === undefined) return 0;

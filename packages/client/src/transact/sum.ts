@@ -1,4 +1,4 @@
-import type { IncrementRequest } from '@quorate/protocol/internal';
+import type { IncrementRequest } from '@quorate/protocol';
 import { decodeText } from '../bytes.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { QuorateError } from '../quorate-error.ts';

@@ -1,4 +1,4 @@
-import { type Codec, WireError } from '@quorate/protocol/internal';
+import { type Codec, WireError } from '@quorate/protocol';
 import type { Connection } from './connection.ts';
 
 /** A method of the API with one request and one response. */

@@ -39,6 +39,7 @@ export const refusesAllAttempts: ReadonlySet<QuorateErrorCode> = new Set<Quorate
   // The state machine returns these, and the client session stores the answer for retries.
   'key-not-found',
   'lease-not-found',
+  'quota-exceeded',
   'lease-exists',
   'compacted',
   'future-revision',
@@ -137,6 +138,9 @@ const outOfOrderMessage = 'quorate: a predecessor of the write has not been exec
 
 /** The start of a server message. Its remainder is advice, which the error already has as its hint. */
 const versionTooLow = 'quorate: the cluster version is too low';
+
+/** The start of a server message. Its remainder is the prefix. */
+const quotaExceeded = 'quorate: the write would exceed the quota of the prefix';
 
 const codeOfStatus: ReadonlyMap<number, QuorateErrorCode> = new Map<number, QuorateErrorCode>([
   [grpcStatus.invalidArgument, 'invalid-argument'],
@@ -245,6 +249,7 @@ function codeOf(failure: TransportFailure, text: string, responseMaxBytes: numbe
   // Proxies also answer with 500 when they lose their connection to the member, and with 408 at an idle timeout.
   if (!failure.isStated && /^HTTP status (408|500)$/.test(text)) return 'unavailable';
   if (text.startsWith(otherCluster)) return 'wrong-cluster';
+  if (text.startsWith(quotaExceeded)) return 'quota-exceeded';
   if (text.startsWith(versionTooLow)) return 'cluster-version-too-low';
   return codeOfMessage.get(text) ?? codeOfStatus.get(failure.grpcCode) ?? 'server-error';
 }

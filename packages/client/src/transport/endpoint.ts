@@ -20,8 +20,6 @@ export type Endpoint = {
   readonly path?: string;
   /** Whether to connect by TLS. */
   readonly isSecure: boolean;
-  /** @deprecated The address for gRPC's resolvers, `dns:///host:port`. Use `address`. */
-  readonly target: string;
 };
 
 const pattern = /^(?:([a-z][a-z0-9+.-]*):\/\/)?(\[[0-9a-f:.]+\]|[^\s/:@[\]?#]+):(\d{1,5})\/?$/i;
@@ -36,7 +34,7 @@ export function parseEndpoint(text: string, isSecure = false): Endpoint {
   const [, secure, path] = socketPattern.exec(text.trim()) ?? [];
   if (path !== undefined) {
     const address = `unix${secure}://${path}`;
-    return { address, host: 'localhost', port: 0, path, isSecure: secure === 's', target: `unix:${path}` };
+    return { address, host: 'localhost', port: 0, path, isSecure: secure === 's' };
   }
   const match = pattern.exec(text.trim());
   const [, scheme = isSecure ? 'https' : 'http', host, portText] = match ?? [];
@@ -56,7 +54,6 @@ export function parseEndpoint(text: string, isSecure = false): Endpoint {
     host: host.replace(/^\[|\]$/g, ''),
     port,
     isSecure: protocol === 'https',
-    target: `dns:///${address}`,
   };
 }
 

@@ -1,5 +1,5 @@
 import { type Answer, type ClientCall, grpcStatus, localStatus } from '@quorate/grpc/client';
-import { leaseService } from '@quorate/protocol/internal';
+import { leaseService } from '@quorate/protocol';
 
 /** The method that renews a lease. It is the only streaming method that the client uses like a unary call. */
 export const renewalPath: string = leaseService.methods.leaseKeepAlive.path;

@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks';
-import { watchService } from '@quorate/protocol/internal';
+import { watchService } from '@quorate/protocol';
 import { backoffDelayMs, type BackoffPolicy } from '../backoff.ts';
 import { setAnswerTimer, systemClock } from '../clock.ts';
 import type { Endpoint } from './endpoint.ts';

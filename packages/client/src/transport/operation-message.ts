@@ -1,9 +1,4 @@
-import {
-  type Operation,
-  OperationBatch,
-  OperationMethod,
-  type SessionStamp,
-} from '@quorate/protocol/internal';
+import { type Operation, OperationBatch, OperationMethod, type SessionStamp } from '@quorate/protocol';
 import { answerMarginMs } from './answer-margin.ts';
 import type { OperationAttempt } from './connection.ts';
 

@@ -1,4 +1,4 @@
-import { recognizeAcrossCopies } from '@quorate/protocol/internal';
+import { recognizeAcrossCopies } from '@quorate/protocol/runtime';
 import type { OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
 import { requestsMaxBytes } from './operation-message.ts';
 import { isBatch, type OperationConnection, OperationStream } from './operation-stream.ts';

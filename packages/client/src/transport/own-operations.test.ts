@@ -42,8 +42,19 @@ async function calledFor(request: TxnRequest, statedOutcome: 'none' | null): Pro
   return called;
 }
 
-test("only an earlier release gets Quorate's own operations in etcd's method", async () => {
+test("Quorate's own operations are never sent in etcd's method", async () => {
   assert.deepEqual(await calledFor(nested, null), [ownPath]);
-  assert.deepEqual(await calledFor(nested, 'none'), [ownPath, path]);
+  assert.deepEqual(await calledFor(nested, 'none'), [ownPath]);
   assert.deepEqual(await calledFor(TxnRequest.create({}), null), [path]);
+});
+
+test("a member's reason for a refusal is kept, and etcd's is explained", async () => {
+  const body = TxnRequest.encode(nested).finish();
+  const detailsOf = async (statedOutcome: 'none' | null) => {
+    const failure = { grpcCode: grpcStatus.unimplemented, details: 'too low', statedOutcome };
+    const askAlone = async () => ({ ok: false, failure });
+    return (await askInOwnCall({ askAlone }, { path, body }, null)).failure.details;
+  };
+  assert.equal(await detailsOf('none'), 'too low');
+  assert.match(await detailsOf(null), /has no increments/);
 });

@@ -1,11 +1,5 @@
 import { grpcStatus } from '@quorate/grpc/client';
-import {
-  kvService,
-  operationsService,
-  type RequestOp,
-  type TxnRequest,
-  WireError,
-} from '@quorate/protocol/internal';
+import { kvService, operationsService, type RequestOp, type TxnRequest, WireError } from '@quorate/protocol';
 import type { UnaryAttempt, UnaryResult } from './connection.ts';
 
 const { txn } = kvService.methods;
@@ -24,8 +18,8 @@ export function askInOwnCall(
   const own = { ...attempt, path: operationsService.methods.txn.path };
   return connection.askAlone(own, token).then((result) => {
     if (result.ok || result.failure.grpcCode !== grpcStatus.unimplemented) return result;
-    // Only Quorate states an outcome. So the server is an earlier release, which has these operations only in `KV/Txn`.
-    if (result.failure.statedOutcome === 'none') return connection.askAlone(attempt, token);
+    // Only Quorate states an outcome, and its message says what is missing.
+    if (result.failure.statedOutcome === 'none') return result;
     return { ok: false, failure: { ...result.failure, details: `the server ${lacksOwnOperations}` } };
   });
 }

@@ -33,7 +33,9 @@ export function refusalMessage(code: QuorateErrorCode, request: object): string 
     if (code === 'not-a-learner') return `member ${hex(memberId)} already is a voter`;
     if (code === 'learner-not-in-sync') return `member ${hex(memberId)} lags too far behind the leader`;
   }
-  if (code === 'wrong-password') return `${name} cannot log in: the name or the password is wrong`;
+  // The name may be NAME:PASSWORD by mistake.
+  if (code === 'wrong-password')
+    return `${name?.replace(/:.*/s, ':...')} cannot log in: the name or the password is wrong`;
   if (code === 'user-not-found') return `there is no user ${user ?? name}`;
   if (code === 'user-exists') return `there already is a user ${name}`;
   if (code === 'role-not-found') return `there is no role ${role ?? name}`;

@@ -1,4 +1,4 @@
-import { unmocked, withSocketPath } from '@quorate/grpc/internal/socket-path';
+import { unmocked, withSocketPath } from '@quorate/grpc/socket-path';
 import type { Endpoint } from './endpoint.ts';
 
 type SocketAddress = { readonly path: string } | { readonly host: string; readonly port: number };

@@ -9,7 +9,7 @@ import test, { type TestContext } from 'node:test';
 import { createServer } from 'node:tls';
 import { inspect } from 'node:util';
 import { CertificateAuthority, type CertifiedKey } from '@quorate/certificates';
-import { savedForms } from '@quorate/protocol/testing';
+import { savedForms } from '@quorate/text/testing';
 import type { QuorateClientOptions } from '../client-options.ts';
 import { QuorateClient } from '../quorate-client.ts';
 import { serveByTls } from '../testing/serve-by-tls.ts';

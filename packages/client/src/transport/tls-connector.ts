@@ -1,15 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { isIP, type Socket } from 'node:net';
 import type { ConnectionOptions, SecureContext } from 'node:tls';
-import {
-  certificateBlocks,
-  namesHost,
-  type PemBlock,
-  PemError,
-  pemBlocks,
-  pemText,
-} from '@quorate/protocol/internal';
-import { isBytes, messageOf, tagOf } from '@quorate/protocol/internal/realms';
+import { certificateBlocks, namesHost, type PemBlock, pemBlocks, PemError, pemText } from '@quorate/text';
+import { isBytes, messageOf, tagOf } from '@quorate/protocol/realms';
 import type { Endpoint } from './endpoint.ts';
 import { withAddress } from './socket-address.ts';
 import { isGiven } from '../options/option-names.ts';

@@ -1,6 +1,6 @@
 import { connect, isIP, type Socket } from 'node:net';
 import { clearTimeout, setTimeout } from 'node:timers';
-import { codeOf } from '@quorate/protocol/internal/realms';
+import { codeOf } from '@quorate/protocol/realms';
 import { type ConnectionProblem, speaksNoTls, speaksTls } from './connection-problem.ts';
 import type { Endpoint } from './endpoint.ts';
 import { withAddress } from './socket-address.ts';

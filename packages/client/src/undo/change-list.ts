@@ -86,8 +86,7 @@ export class ChangeList implements AsyncDisposable {
 }
 
 /**
- * No change has both `ttlSeconds` and `endsAtMs`, so they share a field. `endsAtMs` is stored as a negative number,
- * which release 0.3.0 ignores.
+ * No change has both `ttlSeconds` and `endsAtMs`, so they share a field. `endsAtMs` is stored as a negative number.
  */
 function encode({ key, value, lease, ttlSeconds, endsAtMs, seenRevision }: Omit<Change, 'index'>): Buffer {
   const record = Buffer.allocUnsafe(headerBytes + key.length + (value?.length ?? 0));

@@ -154,6 +154,8 @@ export class ChangeWriter {
     } catch (error) {
       if (hasCode(error, 'lease-not-found')) return 'conflict';
       if (hasCode(error, 'request-too-large', 'too-many-operations')) return 'too-large';
+      // A full store compacts its history, so the next run may find the old values only in the plan.
+      if (hasCode(error, 'database-full')) await this.#log.keep();
       throw error;
     }
   }

@@ -1,7 +1,8 @@
-import { readFittingPage } from '@quorate/protocol/internal/pages';
+import { readFittingPage } from '@quorate/protocol/pages';
 import type { CallOptions } from '../calls/call-options.ts';
 import { type Clock, systemClock } from '../clock.ts';
 import type { KeyValue } from '../keys/key-value.ts';
+import { nextPageSize } from '../keys/range-pages.ts';
 import type { QuorateClient } from '../quorate-client.ts';
 import { QuorateError } from '../quorate-error.ts';
 
@@ -27,8 +28,6 @@ export type ReadPage = (
   limit: number,
 ) => Promise<{ readonly items: readonly Entry[]; readonly more: boolean }>;
 
-const page = { bytes: 2 * 1024 * 1024, keysMax: 5_000 };
-
 /** Reads the cluster's revision. The read stays within `prefix`, so the undo needs no further permission. */
 export async function revisionOf({ client, call }: Cluster, prefix: Uint8Array): Promise<number> {
   return (await client.rangePage({ prefix }, { ...call, countOnly: true })).revision;
@@ -49,8 +48,7 @@ export async function* entriesOf(read: ReadPage, prefix: Uint8Array): AsyncGener
     const last = answer.items.at(-1);
     if (!answer.more || last === undefined) return;
     rest = { ...rest, from: Buffer.concat([last.key, Uint8Array.of(0)]) };
-    const bytes = answer.items.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
-    wanted = Math.min(page.keysMax, limit * 4, Math.ceil((limit * page.bytes) / bytes));
+    wanted = nextPageSize(answer.items, limit);
   }
 }
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { dirname } from 'node:path';
-import { codeOf } from '@quorate/protocol/internal/realms';
+import { codeOf } from '@quorate/protocol/realms';
 import { type Change, ChangeList, type Changes, decodeChanges } from './change-list.ts';
 import type { Difference, WriteRules } from './difference.ts';
 import { type Disk, type DiskFile, frameHeaderBytes, readFrame, readFrames, writeFrame } from './frames.ts';

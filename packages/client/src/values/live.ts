@@ -85,8 +85,7 @@ export type Live<Current> = LiveState<Current> &
 const narrower = 'Give a longer prefix to client.values or client.liveMap.';
 /**
  * The advice in the error message for the range options `prefix`, `key`, `from` and `to`. Views (`client.values`) and
- * live maps do not support these options. The options are refused, because ignoring them would give a program more keys
- * than it asked for.
+ * live maps do not support these options.
  */
 export const insteadOfRange = { prefix: narrower, key: narrower, from: narrower, to: narrower };
 

@@ -83,11 +83,6 @@ export class UpdateQueues {
     }
   }
 
-  /** Whether more than one update of the key is pending. */
-  hasSeveral(key: string): boolean {
-    return (this.#updates.get(queueNameOf(this.#caller, toBytes(key)))?.reservations.size ?? 0) > 1;
-  }
-
   #late(key: string, { timeoutMs = this.#caller.settings.timeoutMs }: CallOptions): QuorateError {
     const message = `no earlier update of ${JSON.stringify(key)} has succeeded within ${timeoutMs} ms`;
     const hint = 'Check the cluster, and that no update awaits another update of its own key.';

@@ -2,15 +2,26 @@ import { isLockAmongValues } from '../coordination/candidates.ts';
 import { asProgram } from '../diagnostics/call-context.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { natural } from '../keys/read-options.ts';
-import { isGiven } from '../options/option-names.ts';
-import type { QuorateError } from '../quorate-error.ts';
+import { isGiven, type ValueCheck } from '../options/option-names.ts';
+import { describeType, type QuorateError } from '../quorate-error.ts';
 import { nameAfter } from './key-names.ts';
 import { type JsonCodec, valueOf } from './schema.ts';
 
 /** A value, its key without the view's prefix, and the revision of its last change. */
 export type ValueEntry<Value> = { readonly key: string; readonly value: Value; readonly revision: number };
 
-/** Decodes the entries that a view's `list` has read. Skips the keys that locks have created below the prefix. */
+/** The rule of the option `onInvalid`. */
+export const invalidCallback: ValueCheck = {
+  findNestedProblem: (where, path, value) =>
+    typeof value === 'function'
+      ? null
+      : `${where}: ${path} must be a function that takes the error, got ${describeType(value)}`,
+};
+
+/**
+ * Decodes the entries that a view's `list` has read. Skips the keys that locks have created below the prefix. `limit`
+ * counts only the entries that are yielded, so a page that is shorter than `limit` is the last one.
+ */
 export async function* decodeEntries<Input, Output>(
   entries: AsyncIterable<KeyValue> | readonly KeyValue[],
   prefix: string,
@@ -23,8 +34,11 @@ export async function* decodeEntries<Input, Output>(
     const decoded = await codec.decode(entry);
     const key = nameAfter(prefix, entry.key);
     if (decoded.error !== null && isLockAmongValues(entry, key)) continue;
-    if (decoded.error !== null && onInvalid) asProgram(onInvalid, decoded.error);
-    else yield { key, value: valueOf(decoded), revision: entry.modRevision };
+    if (decoded.error !== null && onInvalid) {
+      asProgram(onInvalid, decoded.error);
+      continue;
+    }
+    yield { key, value: valueOf(decoded), revision: entry.modRevision };
     left -= 1;
     if (left === 0) return;
   }

@@ -3,10 +3,13 @@ export class ApiError extends Error {
   override readonly name = 'ApiError';
   /** The status, as a number of gRPC. */
   readonly code: number;
+  /** Whether a change may have been made although the call failed. Never true for a read. */
+  readonly isOutcomeUnknown: boolean;
 
-  constructor(message: string, code: number) {
+  constructor(message: string, code: number, isOutcomeUnknown = false) {
     super(message);
     this.code = code;
+    this.isOutcomeUnknown = isOutcomeUnknown;
   }
 
   /** Whether the call can succeed after a login. */
@@ -25,13 +28,25 @@ export function isAnswerTooLarge(error: unknown): boolean {
   return error instanceof ApiError && error.message.includes('quorate: the answer is too large');
 }
 
+/** Whether a member may have executed a request that it answered with this error. The JSON gateway does not say. */
+export function mayFollowExecution(message: string, code: number): boolean {
+  return (
+    [cancelled, 2, 4, 13].includes(code) ||
+    /previous leader failure|server stopped|too many requests|has been executed/.test(message)
+  );
+}
+
 /** A stream behind a balancer was given up after its `quietMaxMs`. Nothing need be wrong. */
 export class QuietStreamError extends Error {
   override readonly name = 'QuietStreamError';
 }
 
+/** The status of a call whose user has logged out. */
+export const cancelled = 1;
 /** The status if the user has no role that permits the call. */
 export const permissionDenied = 7;
+/** The status of a call that needs a higher cluster version. */
+export const unimplemented = 12;
 /** The status of a member that cannot be reached, or has no leader. */
 export const unavailable = 14;
 
@@ -60,7 +75,6 @@ const hintsOfMessages: ReadonlyMap<string, string> = new Map([
     'corrupt cluster',
     'The member serves no data because of the alarm CORRUPT or STALE. See the page Cluster.',
   ],
-  ['not leader', 'The leader runs an older release. "quorate member transfer" works with it.'],
 ]);
 
 const hints: ReadonlyMap<number, string> = new Map([

@@ -1,4 +1,4 @@
-import { ApiError, QuietStreamError, unavailable } from './api-error.ts';
+import { ApiError, mayFollowExecution, QuietStreamError, unavailable } from './api-error.ts';
 import type { Connection, Target } from './connection.ts';
 import { linesOf } from './lines.ts';
 import { type Method, onlyReads } from './method.ts';
@@ -15,21 +15,22 @@ const balancedMaxMs = 60_000;
 /**
  * Calls a member by its JSON gateway. If that fails, a read is sent again, to another member or the same balancer. A change never is.
  *
- * If the member demands a login, the login form appears, and the call goes on after it. All other failures are an
- * `ApiError`, or the reason of the signal.
+ * An `Api` belongs to one user. If the token has expired, the login form appears, and the call goes on when that user has
+ * logged in again. A logout or another user ends all calls and streams for good. Failures are an `ApiError`, or the reason
+ * of the signal.
  */
 export class Api {
   readonly #connection: Connection;
   readonly #session: Session;
+  readonly #ended: AbortSignal;
+  /** The name of the user who has logged in, or null. */
+  readonly user: string | null;
 
   constructor(connection: Connection, session: Session) {
     this.#connection = connection;
     this.#session = session;
-  }
-
-  /** The name of the user who has logged in, or null. */
-  get user(): string | null {
-    return this.#session.user;
+    this.#ended = session.ended;
+    this.user = session.user;
   }
 
   /** Whether each call may reach another member. */
@@ -48,10 +49,13 @@ export class Api {
     signal?: AbortSignal,
   ): Promise<Response> {
     const { target } = this.#connection;
-    const response = await this.#send(method, request, signal);
-    return (await response.json().catch(() => {
-      throw unreachable(target, method, signal);
-    })) as Response;
+    const ended = AbortSignal.any([this.#ended, ...(signal === undefined ? [] : [signal])]);
+    const response = await this.#send(method, request, ended);
+    const answer: unknown = await response.json().catch(() => {
+      throw unreachable(target, method, ended);
+    });
+    this.#ended.throwIfAborted();
+    return answer as Response;
   }
 
   /**
@@ -64,7 +68,7 @@ export class Api {
     signal?: AbortSignal,
   ): AsyncGenerator<Response> {
     const quiet = new AbortController();
-    const ended = AbortSignal.any([quiet.signal, ...(signal === undefined ? [] : [signal])]);
+    const ended = AbortSignal.any([this.#ended, quiet.signal, ...(signal === undefined ? [] : [signal])]);
     const { body } = await this.#send(method, request, ended);
     if (body === null) return;
     const { target } = this.#connection;
@@ -75,9 +79,10 @@ export class Api {
         const { done, value: line } = await next.catch(() => {
           throw unreachable(target, method, ended);
         });
+        this.#ended.throwIfAborted();
         if (done === true) return;
         const { result, error } = JSON.parse(line) as StreamLine<Response>;
-        if (error !== undefined) throw errorOf(error);
+        if (error !== undefined) throw errorOf(error, method);
         if (result !== undefined) yield result;
       }
     } finally {
@@ -86,16 +91,21 @@ export class Api {
     }
   }
 
-  async #send(method: Method<unknown, unknown>, request: unknown, signal?: AbortSignal): Promise<Response> {
+  async #send(method: Method<unknown, unknown>, request: unknown, signal: AbortSignal): Promise<Response> {
     for (;;) {
+      if (this.#session.isLoginNeeded && method.isLogin !== true) await this.#session.ready(signal);
+      // From here to the request nothing waits, so the token is never that of another user.
+      signal.throwIfAborted();
       const { token } = this.#session;
       const response = await this.#post(method, request, token, signal);
       if (response.ok) return response;
       const error = errorOf(
         await response.json().catch(() => ({ message: `HTTP status ${response.status}` })),
+        method,
       );
-      if (!error.isLoginNeeded) throw error;
-      await this.#session.renewed(token, signal);
+      this.#ended.throwIfAborted();
+      if (!error.isLoginNeeded || method.isLogin === true) throw error;
+      this.#session.refuse(token);
     }
   }
 
@@ -103,7 +113,7 @@ export class Api {
     method: Method<unknown, unknown>,
     request: unknown,
     token: string | null,
-    signal: AbortSignal | undefined,
+    signal: AbortSignal,
     attempt = 1,
   ): Promise<Response> {
     if (this.#connection.isForeign)
@@ -122,12 +132,7 @@ export class Api {
         ...(isBalanced && quietMaxMs !== undefined && { 'grpc-metadata-quorate-bookmarks': 'true' }),
       },
       body: JSON.stringify(request),
-      signal: AbortSignal.any([
-        target.left,
-        dropped.signal,
-        ...(signal === undefined ? [] : [signal]),
-        ...timeout,
-      ]),
+      signal: AbortSignal.any([target.left, dropped.signal, signal, ...timeout]),
     });
     const limitMs = mayRetry ? repeatAfterMs : balancedMaxMs;
     // Browsers do not say why a request has failed.
@@ -161,18 +166,17 @@ function isUnserved({ status, headers }: Response, mayAskOther: boolean): boolea
 }
 
 /** The error for a connection that has failed. Throws the reason of the signal if that has closed it. */
-function unreachable(
-  { name }: Target,
-  method: Method<unknown, unknown>,
-  signal: AbortSignal | undefined,
-): ApiError {
-  signal?.throwIfAborted();
+function unreachable({ name }: Target, method: Method<unknown, unknown>, signal: AbortSignal): ApiError {
+  signal.throwIfAborted();
   const outcome = onlyReads(method)
     ? ''
     : '; a change may or may not have been made, so look before you try again';
-  return new ApiError(`${name ?? 'the member'} does not answer${outcome}`, unavailable);
+  return new ApiError(`${name ?? 'the member'} does not answer${outcome}`, unavailable, !onlyReads(method));
 }
 
-function errorOf({ message = 'the member gave no reason', code = 2 }: ErrorBody): ApiError {
-  return new ApiError(message, code);
+function errorOf(
+  { message = 'the member gave no reason', code = 2 }: ErrorBody,
+  method: Method<unknown, unknown>,
+): ApiError {
+  return new ApiError(message, code, !onlyReads(method) && mayFollowExecution(message, code));
 }

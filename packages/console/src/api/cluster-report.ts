@@ -1,4 +1,4 @@
-import type { BackupMoment, BackupState, Setting } from '@quorate/protocol/internal/findings';
+import type { BackupMoment, BackupState, Setting } from '@quorate/text/findings';
 import type { Api } from './api.ts';
 import { idOf, numberOf } from './json-values.ts';
 import { method } from './method.ts';
@@ -31,7 +31,6 @@ export type MemberReport = {
   /** Null if the member did not answer. `problem` says why. */
   readonly state: MemberState | null;
   readonly problem: string;
-  readonly isOlderRelease: boolean;
 };
 
 export type MemberState = {
@@ -49,7 +48,6 @@ export type MemberState = {
   readonly diskFreeBytes: number;
   readonly diskTotalBytes: number;
   readonly memoryBytes: number;
-  /** Earlier releases do not report it. */
   readonly pid?: number | undefined;
   /** When the first certificate expires. Null without certificates. */
   readonly certificatesUntilMs: number | null;
@@ -60,6 +58,8 @@ export type MemberState = {
   readonly leaderPriority: number;
   /** Null if the member has no `--backup-url`. */
   readonly backup: BackupState | null;
+  /** Which earlier moments the backup has lost. */
+  readonly backupLoss?: string | undefined;
   /** Only administrators get them. */
   readonly settings?: readonly Setting[];
   readonly samples: readonly Sample[];
@@ -95,7 +95,6 @@ type JsonMember = Json<'id' | 'name' | 'problem'> & {
   readonly is_learner?: boolean;
   readonly alarms?: readonly string[];
   readonly state?: JsonState;
-  readonly is_older_release?: boolean;
 };
 type JsonState = Json<
   | 'version'
@@ -112,7 +111,8 @@ type JsonState = Json<
   | 'disk_total_bytes'
   | 'memory_bytes'
   | 'certificates_until_ms'
-  | 'disk_hung_ms',
+  | 'disk_hung_ms'
+  | 'backup_loss',
   'leader_priority' | 'pid'
 > & {
   readonly samples?: readonly JsonSample[];
@@ -173,7 +173,6 @@ function memberOf(json: JsonMember): MemberReport {
     alarms: json.alarms ?? [],
     state: json.state === undefined ? null : stateOf(json.state),
     problem: json.problem ?? '',
-    isOlderRelease: json.is_older_release ?? false,
   };
 }
 
@@ -199,6 +198,7 @@ function stateOf(json: JsonState): MemberState {
     diskHungMs: numberOf(json.disk_hung_ms),
     leaderPriority: json.leader_priority ?? 0,
     backup: json.backup === undefined ? null : backupOf(json.backup),
+    backupLoss: json.backup_loss,
     settings: (json.settings?.options ?? []).map((each) => ({ name: '', effect: '', argument: '', ...each })),
     samples: (json.samples ?? []).map(sampleOf),
   };

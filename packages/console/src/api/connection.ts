@@ -157,7 +157,7 @@ export class Connection {
 function storeOptionOf(root: string, { origins, host }: Identity, dataDir: string | null): readonly string[] {
   if (dataDir !== null) return ['--data-dir', decodeURIComponent(dataDir)];
   if (new URL(root).pathname === '/') return ['--endpoints', endpointOf(root)];
-  // Commands cannot use a proxy that adds a path. An earlier release of `quorate console` is one, and does not name its directory.
+  // Commands cannot use a proxy that adds a path. A shared directory is reached by its path, which the page does not know.
   if (host !== undefined) return ['--data-dir', 'DATA_DIR'];
   // On the browser's machine, a loopback address of a remote member would lead to another store.
   const usable = origins.filter((origin) => loopbackUrl.test(root) || !loopbackUrl.test(origin));

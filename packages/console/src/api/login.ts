@@ -3,10 +3,17 @@ import { method } from './method.ts';
 
 type Credentials = { readonly name: string; readonly password: string };
 
-const authenticate = method<Credentials, { readonly token: string }>('auth/authenticate');
+const authenticate = method<Credentials, { readonly token: string }>('auth/authenticate', {
+  onlyReads: true,
+  isLogin: true,
+});
 
-/** Returns a token for a user. Rejects with an `ApiError` if the password is wrong. */
-export async function requestToken(api: Api, credentials: Credentials): Promise<string> {
-  const { token } = await api.call(authenticate, credentials);
-  return token;
+/** Returns a token for a user, or null if authentication is off. Rejects with an `ApiError` if the password is wrong. */
+export async function requestToken(api: Api, credentials: Credentials): Promise<string | null> {
+  try {
+    return (await api.call(authenticate, credentials)).token;
+  } catch (error) {
+    if ((error as Error).message === 'etcdserver: authentication is not enabled') return null;
+    throw error;
+  }
 }

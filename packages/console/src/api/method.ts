@@ -7,13 +7,15 @@ export type Method<Request, Response> = {
   readonly quietMaxMs?: number;
   /** For a path that may also write, such as that of transactions: these requests never do. Default: by the path. */
   readonly onlyReads?: true;
+  /** It is sent while other calls wait for a login. */
+  readonly isLogin?: true;
   readonly request?: Request;
   readonly response?: Response;
 };
 
 export function method<Request, Response>(
   path: string,
-  options: Pick<Method<Request, Response>, 'timeoutMs' | 'quietMaxMs' | 'onlyReads'> = {},
+  options: Pick<Method<Request, Response>, 'timeoutMs' | 'quietMaxMs' | 'onlyReads' | 'isLogin'> = {},
 ): Method<Request, Response> {
   return { path, ...options };
 }

@@ -12,7 +12,9 @@ export type Permission = {
   readonly range_end?: string;
 };
 
-export const authStatus = method<object, { readonly enabled?: boolean }>('auth/status');
+export const authStatus = method<object, { readonly enabled?: boolean; readonly authRevision?: string }>(
+  'auth/status',
+);
 export const userGet = method<{ readonly name: string }, { readonly roles?: readonly string[] }>(
   'auth/user/get',
 );
@@ -23,7 +25,9 @@ export const roleGet = method<{ readonly role: string }, { readonly perm?: reado
 /** The roles of a user, and what they permit. Everybody may ask that about themselves. */
 export async function readGrants(api: Api, name: string, signal?: AbortSignal) {
   const { roles = [] } = await api.call(userGet, { name }, signal);
-  const granted = await Promise.all(roles.map(async (role) => api.call(roleGet, { role }, signal)));
+  // The role root can be held without having been added, and then cannot be read.
+  const added = roles.filter((role) => role !== 'root');
+  const granted = await Promise.all(added.map(async (role) => api.call(roleGet, { role }, signal)));
   return { roles, permissions: granted.flatMap(({ perm = [] }) => perm) };
 }
 

@@ -1,8 +1,8 @@
 import { signal } from '@preact/signals';
-import { useEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect } from 'preact/hooks';
 import type { Api } from './api.ts';
 import { authStatus, covers, overlaps, readGrants, type Span, spanOf } from './permissions.ts';
-import { passed } from './use-polled.ts';
+import { usePolled } from './use-polled.ts';
 
 type Rights = {
   readonly isRoot: boolean;
@@ -13,10 +13,13 @@ type Rights = {
 const allKeys: Span = { start: '', end: null };
 const all: Rights = { isRoot: true, readable: [allKeys], writable: [allKeys] };
 const none: Rights = { isRoot: false, readable: [], writable: [] };
-const retryMs = 5_000;
+const intervalMs = 2_000;
 
 const rights = signal(none);
+/** The revision of the users and roles from which `rights` were read. Null until they were. */
+const revision = signal<string | null>(null);
 const changes = signal(0);
+const readableChanges = signal(0);
 
 /**
  * What the pages offer. It protects nothing: the member decides. A component that asks is drawn again when the answer
@@ -40,37 +43,46 @@ export function relearnRights(): void {
   changes.value += 1;
 }
 
+/** Changes with each change of a user or a role, also by other clients. */
+export function authRevision(): string | null {
+  return revision.value;
+}
+
+/** How often the keys that the user may read have changed. */
+export function readableChangeCount(): number {
+  return readableChanges.value;
+}
+
+/** Call it before anything is drawn for another user. A visitor who needs no login is offered everything. */
+export function forgetRights(user: string | null): void {
+  rights.value = user === null ? all : none;
+  revision.value = null;
+}
+
 /**
- * Learns the rights once for each login. Everything is offered while they cannot be read, as without a leader, and to a
- * visitor who needs no login.
+ * Keeps the rights up to date. It polls only the revision, because the audit log has a line for each read of a role.
+ * Everything is offered if the rights could never be read, as without a leader.
  */
-export function useRights(api: Api, isLoginNeeded: boolean): void {
-  const { user } = api;
-  const owner = useRef<string | null>(null);
-  useEffect(() => {
-    // A login that expires and is renewed must not close what the user has open.
-    if (owner.current !== null && (isLoginNeeded || user === owner.current)) return;
-    owner.current = user;
-    rights.value = user === null && !isLoginNeeded ? all : none;
-  }, [user, isLoginNeeded]);
-  useEffect(() => {
-    const controller = new AbortController();
-    const { signal } = controller;
-    const learn = async (name: string): Promise<void> => {
-      while (!signal.aborted) {
-        const found = await readRights(api, name, signal).catch(() => null);
-        if (!signal.aborted) rights.value = found ?? all;
-        if (found !== null) return;
-        await passed(retryMs, signal);
-      }
-    };
-    if (user !== null) void learn(user);
-    return () => controller.abort();
-  }, [user, changes.value]);
+export function useRights(api: Api): void {
+  const learn = async (signal: AbortSignal): Promise<void> => {
+    const { enabled, authRevision: number } = await api.call(authStatus, {}, signal);
+    // Turning authentication on leaves the number as it is.
+    const latest = `${enabled} ${number}`;
+    if (latest === revision.value) return;
+    const found = enabled === true && api.user !== null ? await readRights(api, api.user, signal) : all;
+    signal.throwIfAborted();
+    const isSame = JSON.stringify(found.readable) === JSON.stringify(rights.value.readable);
+    if (revision.value !== null && !isSame) readableChanges.value += 1;
+    rights.value = found;
+    revision.value = latest;
+  };
+  const { error } = usePolled(learn, intervalMs, [changes.value]);
+  useLayoutEffect(() => {
+    if (error !== null && revision.value === null) rights.value = all;
+  }, [error]);
 }
 
 async function readRights(api: Api, user: string, signal: AbortSignal): Promise<Rights> {
-  if ((await api.call(authStatus, {}, signal)).enabled !== true) return all;
   const { roles, permissions } = await readGrants(api, user, signal);
   if (roles.includes('root')) return all;
   const without = (only: string) =>

@@ -1,19 +1,21 @@
 import { signal } from '@preact/signals';
+import { ApiError, cancelled } from './api-error.ts';
 
-type Login = { readonly user: string; readonly token: string };
+/** The token is null after the member has refused it. */
+type Login = { readonly user: string | null; readonly token: string | null };
 
 /** The part of the browser's storage that is used here. */
 export type LoginStore = Pick<Storage, 'getItem' | 'setItem' | 'removeItem'>;
 
 const key = 'quorate-login';
+const nobody: Login = { user: null, token: null };
 
 /** Who is logged in. The login lasts as long as the browser's tab. */
 export class Session {
   readonly #store: LoginStore;
-  readonly #login = signal<Login | null>(null);
+  readonly #login = signal(nobody);
   readonly #isLoginNeeded = signal(false);
-  /** Those who wait for a login. */
-  readonly #waiting = new Set<() => void>();
+  #ending = new AbortController();
 
   constructor(store: LoginStore) {
     this.#store = store;
@@ -21,13 +23,13 @@ export class Session {
     if (saved !== null) this.#login.value = JSON.parse(saved) as Login;
   }
 
-  /** The name of the user, or null. */
+  /** The name of the user, or null. It stays when the token expires. */
   get user(): string | null {
-    return this.#login.value?.user ?? null;
+    return this.#login.value.user;
   }
 
   get token(): string | null {
-    return this.#login.value?.token ?? null;
+    return this.#login.value.token;
   }
 
   /** Whether calls wait until somebody logs in. */
@@ -35,36 +37,51 @@ export class Session {
     return this.#isLoginNeeded.value;
   }
 
+  /** Aborted at the next logout or change of user. A renewed login of the same user does not end it. */
+  get ended(): AbortSignal {
+    return this.#ending.signal;
+  }
+
   logIn(user: string, token: string): void {
-    this.#login.value = { user, token };
-    this.#isLoginNeeded.value = false;
-    this.#store.setItem(key, JSON.stringify({ user, token }));
-    for (const proceed of this.#waiting) proceed();
-    this.#waiting.clear();
+    this.#change({ user, token }, false, user === this.user);
   }
 
   logOut(): void {
-    this.#login.value = null;
-    this.#store.removeItem(key);
+    this.#change(nobody, true, false);
   }
 
-  /**
-   * Called when the member has refused this token, or null for none. Resolves when there is another one. Rejects if the
-   * signal is aborted before.
-   */
-  async renewed(refused: string | null, signal?: AbortSignal): Promise<void> {
-    signal?.throwIfAborted();
-    if (this.token !== refused) return;
-    this.logOut();
-    this.#isLoginNeeded.value = true;
+  /** For a cluster whose authentication was turned off. */
+  goOnWithoutLogin(): void {
+    this.#change(nobody, false, false);
+  }
+
+  /** Called when the member has refused this token, or null for none. */
+  refuse(token: string | null): void {
+    if (token === this.token) this.#change({ user: this.user, token: null }, true, this.user !== null);
+  }
+
+  /** Resolves when no login is needed. Rejects if the signal is aborted before. */
+  async ready(signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted();
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const abort = (): void => {
-      this.#waiting.delete(resolve);
-      reject(signal?.reason);
-    };
-    this.#waiting.add(resolve);
-    signal?.addEventListener('abort', abort, { once: true });
-    await promise;
-    signal?.removeEventListener('abort', abort);
+    const abort = (): void => reject(signal.reason);
+    const unsubscribe = this.#isLoginNeeded.subscribe((isNeeded) => isNeeded || resolve());
+    signal.addEventListener('abort', abort);
+    await promise.finally(() => {
+      unsubscribe();
+      signal.removeEventListener('abort', abort);
+    });
+  }
+
+  #change(login: Login, isLoginNeeded: boolean, continues: boolean): void {
+    this.#login.value = login;
+    this.#isLoginNeeded.value = isLoginNeeded;
+    if (!continues) {
+      const ending = this.#ending;
+      this.#ending = new AbortController();
+      ending.abort(new ApiError('the login has ended', cancelled));
+    }
+    if (login.token === null) this.#store.removeItem(key);
+    else this.#store.setItem(key, JSON.stringify(login));
   }
 }

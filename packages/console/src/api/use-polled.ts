@@ -1,6 +1,10 @@
 import { useEffect, useState } from 'preact/hooks';
+import { ApiError, permissionDenied } from './api-error.ts';
 
-/** The latest value, and why it is out of date if the last attempt failed. Both are null until the first answer. */
+/**
+ * The latest value, and why it is out of date if the last attempt failed. Both are null until the first answer.
+ * A value that the user may no longer read is dropped.
+ */
 export type Polled<Value> = { readonly value: Value | null; readonly error: Error | null };
 
 /**
@@ -22,7 +26,9 @@ export function usePolled<Value>(
           const value = await load(signal);
           if (!signal.aborted) setPolled({ value, error: null });
         } catch (error) {
-          if (!signal.aborted) setPolled(({ value }) => ({ value, error: error as Error }));
+          const isDenied = error instanceof ApiError && error.code === permissionDenied;
+          if (!signal.aborted)
+            setPolled(({ value }) => ({ value: isDenied ? null : value, error: error as Error }));
         }
         if (intervalMs === null) return;
         await passed(typeof intervalMs === 'number' ? intervalMs : intervalMs(), signal);

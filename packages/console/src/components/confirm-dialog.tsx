@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { Button } from './button.tsx';
 import { CommandBlock } from './command-block.tsx';
 import { Dialog } from './dialog.tsx';
-import { Notice } from './notice.tsx';
+import { ConflictError, Notice } from './notice.tsx';
 import { useAttempts } from './use-attempts.ts';
 
 type ConfirmDialogProps = {
@@ -41,13 +41,20 @@ export function ConfirmDialog(props: ConfirmDialogProps) {
     await onConfirm();
     onClose();
   };
+  // A change that is on its way cannot be cancelled, and its answer must be seen.
+  const cancel = (): void => void (isBusy || onClose());
   return (
-    <Dialog title={title} onClose={onClose}>
+    <Dialog title={title} onClose={cancel}>
       <div>{consequence}</div>
       {command !== undefined && <CommandBlock command={command} />}
-      <Notice title="That failed" error={error} />
+      <Notice
+        title={error instanceof ConflictError ? 'This has changed meanwhile' : 'That failed'}
+        error={error}
+      />
       <div class="actions">
-        <Button onClick={onClose}>Cancel</Button>
+        <Button disabled={isBusy} onClick={cancel}>
+          Cancel
+        </Button>
         <Button
           kind={isDangerous ? 'danger' : 'primary'}
           disabled={isBusy || !isReady}

@@ -1,5 +1,5 @@
-import { shellWord } from '@quorate/protocol/internal/findings';
-import { decodeStrictly, printable } from '@quorate/protocol/printable';
+import { shellWord } from '@quorate/text/findings';
+import { decodeStrictly, printable } from '@quorate/text/printable';
 
 const control = /[^\P{Cc}\n\t]/u;
 

@@ -18,7 +18,7 @@ type TableProps<Row> = {
   readonly empty?: ComponentChildren;
 };
 
-/** A table. The first column names the row. On a narrow screen it scrolls sideways. */
+/** A table. The first column names the row. On a narrow screen the cells of a row wrap, each below its title. */
 export function Table<Row>({ caption, columns, rows, keyOf, empty = 'None' }: TableProps<Row>) {
   return (
     <div class="table" role="region" aria-label={caption} tabIndex={0}>
@@ -39,7 +39,9 @@ export function Table<Row>({ caption, columns, rows, keyOf, empty = 'None' }: Ta
               {columns.map(({ title, cell, isNumber }, place) => {
                 const content = cell(row);
                 if (place === 0) return <th key={title} scope="row" children={content} />;
-                return <td key={title} class={isNumber ? 'number' : ''} children={content} />;
+                return (
+                  <td key={title} data-title={title} class={isNumber ? 'number' : ''} children={content} />
+                );
               })}
             </tr>
           ))}

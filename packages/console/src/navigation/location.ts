@@ -9,9 +9,48 @@ export type Location = {
 };
 
 const current = signal(parseHash(globalThis.location?.hash ?? ''));
-globalThis.addEventListener?.('hashchange', () => {
-  current.value = parseHash(globalThis.location.hash);
+let unsavedCount = 0;
+/** The user who is logged in. Null after a logout, and undefined before the first login. */
+let viewer: string | null | undefined;
+
+globalThis.addEventListener?.('hashchange', ({ oldURL }) => {
+  // The event cannot be cancelled. A replaced entry would be missing from the history after "Back".
+  if (mayLeave()) followAddress();
+  else history.pushState(viewer, '', oldURL);
 });
+globalThis.addEventListener?.('beforeunload', (event) => {
+  if (unsavedCount > 0) event.preventDefault();
+});
+
+/** Called after each login and logout, so that no user gets the keys, prefixes or searches in another user's address. */
+export function setViewer(user: string | null): void {
+  // After a reload, the address waits for whoever logs in.
+  if (user === null && viewer === undefined) return;
+  viewer = user;
+  followAddress();
+}
+
+/** The state of a history entry is the user who saw it. Anybody else gets only its page, also by "Back". */
+function followAddress(): void {
+  if (viewer !== undefined) {
+    const isForeign = typeof history.state === 'string' && history.state !== viewer;
+    history.replaceState(viewer, '', isForeign ? addressOf(parseHash(location.hash).page) : null);
+  }
+  current.value = parseHash(location.hash);
+}
+
+/** Notes an unsaved edit, until the returned function is called. */
+export function guardUnsaved(): () => void {
+  unsavedCount += 1;
+  return () => {
+    unsavedCount -= 1;
+  };
+}
+
+/** Asks the user if an edit would be lost. */
+export function mayLeave(): boolean {
+  return unsavedCount === 0 || confirm('Your edit is not saved. Discard it?');
+}
 
 /** Components that call this are drawn again when the user goes elsewhere. */
 export function currentLocation(): Location {

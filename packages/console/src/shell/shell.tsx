@@ -1,12 +1,13 @@
-import { useEffect, useErrorBoundary, useRef } from 'preact/hooks';
-import type { Api } from '../api/api.ts';
+import { useEffect, useErrorBoundary, useMemo, useRef } from 'preact/hooks';
+import { Api } from '../api/api.ts';
 import type { Connection } from '../api/connection.ts';
 import type { Session } from '../api/session.ts';
-import { useRights } from '../api/rights.ts';
+import { readableChangeCount, useRights } from '../api/rights.ts';
 import { Button } from '../components/button.tsx';
 import { storeOptionContext } from '../components/command-block.tsx';
+import { Name } from '../components/name.tsx';
 import { Notice } from '../components/notice.tsx';
-import { addressOf, currentLocation } from '../navigation/location.ts';
+import { addressOf, currentLocation, mayLeave } from '../navigation/location.ts';
 import { pages } from '../pages/all-pages.ts';
 import type { Page, PageProps } from '../pages/page.ts';
 import { ConnectionStatus } from './connection-status.tsx';
@@ -14,15 +15,28 @@ import { LoginDialog } from './login-dialog.tsx';
 import { type ColourScheme, colourSchemes, type Theme } from './theme.ts';
 
 type ShellProps = {
-  readonly api: Api;
   readonly connection: Connection;
   readonly session: Session;
   readonly theme: Theme;
 };
 
+/** The console for one user, or the login alone. Pages stay below the login only while the user's token has expired. */
+export function Shell(props: ShellProps) {
+  const { connection, session } = props;
+  // Pages read anew with a new `Api`, and keep what the user has typed.
+  const api = useMemo(() => new Api(connection, session), [readableChangeCount()]);
+  const isLoggedOut = session.isLoginNeeded && api.user === null;
+  return (
+    <storeOptionContext.Provider value={connection.storeOption}>
+      {isLoggedOut ? <ConnectionStatus connection={connection} /> : <Pages {...props} api={api} />}
+      {session.isLoginNeeded && <LoginDialog api={api} session={session} />}
+    </storeOptionContext.Provider>
+  );
+}
+
 /** What all pages have around them: navigation, the user, and the choice of colours. */
-export function Shell({ api, connection, session, theme }: ShellProps) {
-  useRights(api, session.isLoginNeeded);
+function Pages({ api, connection, session, theme }: ShellProps & { readonly api: Api }) {
+  useRights(api);
   const { page: name, query } = currentLocation();
   const page = pages.find((each) => each.name === name) ?? pages[0];
   const main = useRef<HTMLElement>(null);
@@ -36,7 +50,7 @@ export function Shell({ api, connection, session, theme }: ShellProps) {
     main.current?.focus();
   };
   return (
-    <storeOptionContext.Provider value={connection.storeOption}>
+    <>
       <a class="skip" href="#content" onClick={skip}>
         Skip to the content
       </a>
@@ -65,8 +79,7 @@ export function Shell({ api, connection, session, theme }: ShellProps) {
         <h1>{page.title}</h1>
         <PageFrame key={page.name} page={page} api={api} query={query} />
       </main>
-      {session.isLoginNeeded && <LoginDialog api={api} session={session} />}
-    </storeOptionContext.Provider>
+    </>
   );
 }
 
@@ -78,13 +91,16 @@ function PageFrame({ page, ...props }: PageProps & { readonly page: Page }) {
 }
 
 function UserStatus({ session }: Pick<ShellProps, 'session'>) {
-  if (session.user === null) return null;
+  if (session.user === null || session.isLoginNeeded) return null;
   return (
     <>
       <span>
-        Logged in as <strong>{session.user}</strong>
+        Logged in as{' '}
+        <strong>
+          <Name text={session.user} />
+        </strong>
       </span>
-      <Button onClick={() => session.logOut()}>Log out</Button>
+      <Button onClick={() => mayLeave() && session.logOut()}>Log out</Button>
     </>
   );
 }

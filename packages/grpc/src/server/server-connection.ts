@@ -9,7 +9,6 @@ import { type CallConnection, type CallHandler, noRoom, ServerCall } from './ser
 
 export { MessageError } from '../message-reader.ts';
 export { parseGrpcTimeout } from './grpc-timeout.ts';
-export type { MemoryPool } from './memory-share.ts';
 export { type CallHandler, okStatus, RequestError, ServerCall, type ServerStatus } from './server-call.ts';
 
 export type ServerConnectionOptions = {

@@ -1,4 +1,4 @@
-import { tellEffects } from '@quorate/protocol/internal';
+import { tellEffects } from '@quorate/protocol';
 import type { CommandBody } from '../commands/command.ts';
 import { isSingleKey, toKeyRange } from '../key-range.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
@@ -8,6 +8,8 @@ import type { VersionedMap } from '../mvcc/versioned-map.ts';
  * counting soon after `max`. Keys that the command itself puts are not counted: the size of a request limits them.
  */
 export function deletionSize(map: VersionedMap, body: CommandBody, max: number): number {
+  // A step of a quota's first count takes as long as a slice, so a slice has at most one.
+  if (body.$case === 'quotaChange') return map.sliceKeys;
   let size = 0;
   tellEffects(body, {
     delete: ({ key, rangeEnd }) => {

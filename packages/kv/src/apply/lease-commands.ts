@@ -10,6 +10,7 @@ import type {
 } from '@quorate/protocol';
 import type { CommandAnswer } from './command-answer.ts';
 import type { Lease } from '../leases/lease-table.ts';
+import { checkQuotasOfPut } from '../quotas/quota-rules.ts';
 import { sortInSlices } from '../reads/sliced-sort.ts';
 import { responseHeader } from '../response-header.ts';
 import type { SlicedRead } from '../sliced-read.ts';
@@ -88,6 +89,7 @@ export function executePutWithTtl(
     throw new StoreError('key-not-provided');
   }
   checkPutTo(map, put);
+  if (map.quotas.size > 0) checkQuotasOfPut(map, put);
   map.leases.grant(put.lease, ttl, 'key');
   return executePut(map, put, answer);
 }

@@ -11,6 +11,7 @@ import type { CommandBody } from '../commands/command.ts';
 import { type ExtensionOperation, putOf } from '../commands/extension-operations.ts';
 import { checkDuplicateKeys } from './duplicate-keys.ts';
 import { leaseTtlMaxSeconds } from '../leases/lease-table.ts';
+import { validateQuotaChange } from '../quotas/quota-change.ts';
 import { StoreError } from '../store-error.ts';
 
 const sortOrders: ReadonlySet<number> = new Set(Object.values(SortOrder));
@@ -43,6 +44,9 @@ export function validateCommand(body: CommandBody): void {
       return;
     case 'alarm':
       validateAlarm(body.alarm);
+      return;
+    case 'quotaChange':
+      validateQuotaChange(body.quotaChange);
       return;
     case 'compaction':
     case 'publishMember':
@@ -88,6 +92,7 @@ export function takesSpace(body: CommandBody): boolean {
     case 'switchNilext':
     case 'startTerm':
     case 'reportStale':
+    case 'quotaChange':
     case 'markTimes':
     case 'writeBatch':
     case 'alarm':

@@ -1,5 +1,4 @@
-import { type Compare, Compare_CompareTarget as Target, RangeRequest } from '@quorate/protocol';
-import { tellEffects } from '@quorate/protocol/internal';
+import { type Compare, Compare_CompareTarget as Target, RangeRequest, tellEffects } from '@quorate/protocol';
 import type { CommandBody } from '../commands/command.ts';
 import { isSingleKey, toKeyRange } from '../key-range.ts';
 import { executeRange } from '../reads/range.ts';

@@ -2,12 +2,12 @@ import {
   AlarmRequest_AlarmAction as AlarmAction,
   type Author,
   type DeleteRangeRequest,
+  operationsOf,
   type PutRequest,
   type RangeRequest,
   type RequestOp,
   type TxnRequest,
 } from '@quorate/protocol';
-import { operationsOf } from '@quorate/protocol/internal';
 import type { CommandBody } from '../commands/command.ts';
 import { toKeyRange } from '../key-range.ts';
 import type { LeaseTable } from '../leases/lease-table.ts';
@@ -76,6 +76,7 @@ function permitsCommand(rights: Rights, leases: Leases, body: CommandBody): bool
     case 'switchNilext':
     case 'startTerm':
     case 'reportStale':
+    case 'quotaChange':
     case 'markTimes':
       return rights.mayAdminister;
     // Every user may have leases and client sessions. The writes of a batch are checked one by one.

@@ -71,5 +71,5 @@ for (const [what, commands, expected] of [
 
 test('a raise beyond this release cannot be read, and the error says what to do', () => {
   const data = encodeCommand({ requestId: undefined, body: raise(clusterVersionMax + 1) });
-  assert.throws(() => decodeCommand(data), /the cluster has version 7, .* up to 6: upgrade this member/);
+  assert.throws(() => decodeCommand(data), /the cluster has version 8, .* up to 7: upgrade this member/);
 });

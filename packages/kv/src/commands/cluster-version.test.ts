@@ -76,3 +76,9 @@ test('an increment needs version 3, wherever it is in a command', () => {
     3,
   );
 });
+
+test('a mark for the reserve needs version 7, also in a batch', () => {
+  const operation = { $case: 'txn', txn: TxnRequest.create({ reserveLevel: 1 }) } as const;
+  assert.equal(versionOfCommand(operation, { dateMs: 1 }), 7);
+  assert.equal(versionOfCommand({ $case: 'writeBatch', writeBatch: { writes: [{ operation }] } }, {}), 7);
+});

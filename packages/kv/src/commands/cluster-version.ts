@@ -2,6 +2,7 @@ import {
   AlarmType,
   type Author,
   type Command,
+  quotasVersion,
   type RequestOp,
   type SessionStamp,
   type TxnRequest,
@@ -18,11 +19,10 @@ import { thisMember } from './this-member.ts';
 type CommandBody = NonNullable<Command['body']>;
 
 /**
- * The cluster version says which commands the log may have. docs/operating/upgrades.md and
- * docs/archive/older-releases.md list the versions with their releases. This is the highest one that this release
- * understands.
+ * The cluster version says which commands the log may have. docs/operating/upgrades.md lists the versions. This is
+ * the highest one that this release understands.
  */
-export const clusterVersionMax = 6;
+export const clusterVersionMax = 7;
 
 /**
  * The first version that a `raiseVersion` command sets. Older releases do not announce a version, so their cluster
@@ -41,7 +41,7 @@ const checkedOrderVersion = 5;
 const turnsVersion = 5;
 
 /** The cluster version from which on a commit can reserve a turn for its client's next transaction. */
-export const reservedTurnsVersion = 6;
+const reservedTurnsVersion = 6;
 
 /** The cluster version from which on each kind of command may be proposed. */
 export const versionOfKind: Readonly<Record<CommandBody['$case'], number>> = {
@@ -67,6 +67,7 @@ export const versionOfKind: Readonly<Record<CommandBody['$case'], number>> = {
   markTimes: 4,
   startTerm: 6,
   reportStale: 6,
+  quotaChange: quotasVersion,
 };
 
 const noTransactions: readonly TxnRequest[] = [];
@@ -86,6 +87,7 @@ export type CommandEnvelope = {
 export function versionOfCommand(body: CommandBody, { session, author, dateMs }: CommandEnvelope): number {
   if (body.$case === 'alarm' && body.alarm.alarm === AlarmType.STALE) return versionOfKind.reportStale;
   const transactions = transactionsOf(body);
+  if (transactions.some(({ reserveLevel }) => reserveLevel !== undefined)) return quotasVersion;
   if (transactions.some(({ turn }) => turn?.nextId !== undefined)) return reservedTurnsVersion;
   const extensions = extensionOperationsOf(body);
   if (namesPredecessors(body, session) || extensions.some(keepsValue)) return checkedOrderVersion;

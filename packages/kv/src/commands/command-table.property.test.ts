@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RangeRequest } from '@quorate/protocol';
-import { needsOf, tellEffects } from '@quorate/protocol/internal';
+import { needsOf, RangeRequest, tellEffects } from '@quorate/protocol';
 import fc from 'fast-check';
 import { toKey, toKeyRange } from '../key-range.ts';
 import { StoreError } from '../store-error.ts';

@@ -47,6 +47,7 @@ export type CommandResponse =
   | { readonly $case: 'markTimes' }
   | { readonly $case: 'startTerm' }
   | { readonly $case: 'reportStale' }
+  | { readonly $case: 'quotaChange'; readonly existed: boolean }
   /** The outcomes of the writes, in their order. */
   | { readonly $case: 'writeBatch'; readonly outcomes: readonly CommandOutcome[] }
   | { readonly $case: 'putMany'; readonly outcomes: readonly PutOutcome[] }
@@ -83,10 +84,17 @@ const authChangeTag = 122;
 const raiseVersionTag = 138;
 const switchNilextTag = 154;
 const startTermTag = 250;
+const quotaChangeTag = 266;
 
 /** Whether an encoded command changes users, roles or permissions. It reads only the first bytes. */
 export function isAuthChange(data: Uint8Array): boolean {
   return tagOfBody(data) === authChangeTag;
+}
+
+/** Whether an encoded command may change permissions or quotas, which decide about puts. It reads only the first bytes. */
+export function mayRestrictWrites(data: Uint8Array): boolean {
+  const tag = tagOfBody(data);
+  return tag === authChangeTag || tag === quotaChangeTag;
 }
 
 /** Whether an encoded command may turn nilext writes on or off. It reads only the first bytes. */

@@ -1,5 +1,4 @@
-import type { Command } from '@quorate/protocol';
-import { type CommandEffects, type KeyWrite, tellEffects } from '@quorate/protocol/internal';
+import { type Command, type CommandEffects, type KeyWrite, tellEffects } from '@quorate/protocol';
 import { givesTtl } from './wall-time-commands.ts';
 import { type EmptiedLease, emptiedLeasesVersion } from '../leases/emptied-leases.ts';
 import type { Lease } from '../leases/lease-table.ts';

@@ -17,6 +17,8 @@ export type ApplyResult = {
   readonly requestId: RequestId | null;
   readonly command: DecodedCommand;
   readonly outcome: CommandOutcome;
+  /** The leases that the command has granted, if any. A duplicate of a write has the first outcome, but grants none. */
+  readonly grantedLeases?: readonly bigint[];
   /** The leases that the command has ended or emptied, if any. */
   readonly endedLeases?: readonly bigint[];
   /** The emptied leases to which the command has attached a key, if any. The leader must time them again. */

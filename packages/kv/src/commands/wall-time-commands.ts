@@ -1,5 +1,4 @@
-import type { Command } from '@quorate/protocol';
-import { tellEffects } from '@quorate/protocol/internal';
+import { type Command, tellEffects } from '@quorate/protocol';
 import type { Lease } from '../leases/lease-table.ts';
 
 /** The cluster version from which on a command may have a wall-clock time. */

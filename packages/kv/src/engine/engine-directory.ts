@@ -1,7 +1,7 @@
 import { closeSync, constants, fsyncSync, mkdirSync, openSync, statfsSync } from 'node:fs';
 import path from 'node:path';
-import { openFile } from '@quorate/protocol/internal';
-import { codeOf, messageOf } from '@quorate/protocol/internal/realms';
+import { openFile } from '@quorate/protocol/runtime';
+import { codeOf, messageOf } from '@quorate/protocol/realms';
 import { diskFull, EngineError } from './engine-error.ts';
 
 /** Windows refuses to flush a directory. NTFS journals file names, and flushing a file also writes the journal. */

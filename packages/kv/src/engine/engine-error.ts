@@ -1,4 +1,4 @@
-import { isError } from '@quorate/protocol/internal/realms';
+import { isError } from '@quorate/protocol/realms';
 
 /**
  * The errors of an engine.

@@ -62,6 +62,9 @@ export interface Engine {
   /** Returns a record, which the caller may keep, or null if there is none. */
   read(position: number): StoredRecord | null;
 
+  /** The size of a record's value, or null if there is no such record. A large value must not make it slow. */
+  valueBytes(position: number): number | null;
+
   /** Returns the first records at or after a position, in order and at most `maxRecords`. The caller may keep them. */
   readFrom(position: number, maxRecords: number): readonly PositionedRecord[];
 
@@ -71,6 +74,12 @@ export interface Engine {
    * engine implements it.
    */
   readAhead?(positions: readonly number[], maxBytes: number): Promise<readonly PositionedRecord[]> | null;
+
+  /**
+   * @internal Reads the files into the page cache in the background, once. It keeps no process alive. Resolves with the
+   * number of bytes read, and reports a failure as a warning. Not every engine implements it.
+   */
+  preload?(options: PreloadOptions): Promise<number>;
 
   /** Opens a view of all committed data, which later commits do not change. Close it after use. */
   openView(): EngineView;
@@ -99,6 +108,15 @@ export interface Engine {
   /** Closes the engine, whose views must be closed. The files may be opened again when the promise resolves. */
   close(): Promise<void>;
 }
+
+/** @internal */
+export type PreloadOptions = {
+  readonly delayMs: number;
+  /** Must not keep the process alive, and must settle when `signal` aborts. */
+  sleep(ms: number, signal: AbortSignal): Promise<void>;
+  /** Is called after the delay. Nothing is read if the files are larger in total. */
+  availableBytes(): number;
+};
 
 /** A consistent state of an engine. */
 export interface EngineView {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import path from 'node:path';
-import { codeOf, messageOf } from '@quorate/protocol/internal/realms';
-import { type Database, open, type RootDatabase } from 'lmdb';
+import { codeOf, messageOf } from '@quorate/protocol/realms';
+import type { Database, RootDatabase } from 'lmdb';
 import type { Engine, EngineBatch, EngineView, Fact, PositionedRecord, StoredRecord } from './engine.ts';
 import { Defragmenter, removeUnfinishedCopy } from './defragmenter.ts';
 import { DiskIndexFile } from './disk-index-file.ts';
@@ -16,6 +16,7 @@ import {
 } from './engine-directory.ts';
 import { diskFull, EngineError } from './engine-error.ts';
 import type { IndexFile } from './index-file.ts';
+import { loadLmdb } from './load-lmdb.ts';
 
 export type LmdbEngineOptions = {
   /** The directory of the files, which is created if it does not exist. */
@@ -50,6 +51,11 @@ export class LmdbEngine implements Engine {
   #root: RootDatabase;
   #records: RecordDatabase;
   #metadata: MetadataDatabase;
+
+  /** Loads the package `lmdb`. Throws if it is missing or too old. */
+  static load(): void {
+    loadLmdb();
+  }
 
   /** Throws an EngineError. */
   static open(options: LmdbEngineOptions): LmdbEngine {
@@ -129,6 +135,16 @@ export class LmdbEngine implements Engine {
     }
   }
 
+  valueBytes(position: number): number | null {
+    try {
+      // The buffer is LMDB's own, and valid only until the next read.
+      const bytes = this.#records.getBinaryFast(position);
+      return bytes === undefined ? null : bytes.length - lengthBytes - bytes.readUint32LE(0);
+    } catch (error) {
+      throw lmdbError(error, this.#directory);
+    }
+  }
+
   readFrom(position: number, maxRecords: number): readonly PositionedRecord[] {
     try {
       const found = this.#records.getRange({ start: position, limit: maxRecords });
@@ -195,7 +211,7 @@ export class LmdbEngine implements Engine {
 }
 
 function connect(directory: string): [RootDatabase, RecordDatabase, MetadataDatabase] {
-  const root = open({ path: directory, noSubdir: false, maxDbs: 2 });
+  const root = loadLmdb().open({ path: directory, noSubdir: false, maxDbs: 2 });
   const records: RecordDatabase = root.openDB({ name: 'record', encoding: 'binary' });
   const facts: MetadataDatabase = root.openDB({ name: 'fact', encoding: 'binary' });
   syncDirectory(directory);

@@ -99,6 +99,11 @@ export class MemoryChunk {
     return at === null ? null : this.#recordAt(at);
   }
 
+  valueBytes(position: number): number | null {
+    const at = this.#find(position);
+    return at === null ? null : (this.#table[at + 3] as number);
+  }
+
   /** The records at or after a position, in order. */
   *recordsFrom(position: number): Iterable<PositionedRecord> {
     for (let at = this.#firstNotBefore(position); at < this.#count * width; at += width) {

@@ -45,6 +45,10 @@ export class MemoryEngine implements Engine {
     return this.#chunks[this.#indexOf(position)]?.read(position) ?? null;
   }
 
+  valueBytes(position: number): number | null {
+    return this.#chunks[this.#indexOf(position)]?.valueBytes(position) ?? null;
+  }
+
   readFrom(position: number, maxRecords: number): readonly PositionedRecord[] {
     const found: PositionedRecord[] = [];
     for (let index = Math.max(0, this.#indexOf(position)); index < this.#chunks.length; index++) {

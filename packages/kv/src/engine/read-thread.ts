@@ -1,5 +1,5 @@
 import type { Worker } from 'node:worker_threads';
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { messageOf } from '@quorate/protocol/realms';
 import type { PositionedRecord } from './engine.ts';
 import { type Script, startThread } from './start-thread.ts';
 

@@ -1,6 +1,6 @@
 import { on } from 'node:events';
 import type { Worker } from 'node:worker_threads';
-import { toError } from '@quorate/protocol/internal/realms';
+import { toError } from '@quorate/protocol/realms';
 import { startThread } from './start-thread.ts';
 
 /** Identifies the records to encode: those that the store had at an earlier moment. */

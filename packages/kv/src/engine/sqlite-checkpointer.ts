@@ -1,5 +1,5 @@
 import type { Worker } from 'node:worker_threads';
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { messageOf } from '@quorate/protocol/realms';
 import type { EngineUpkeep } from './engine.ts';
 import type { Checkpointed, CheckpointRequest } from './sqlite-checkpoint-worker.ts';
 import { startThread } from './start-thread.ts';

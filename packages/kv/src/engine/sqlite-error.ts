@@ -1,4 +1,4 @@
-import { isError } from '@quorate/protocol/internal/realms';
+import { isError } from '@quorate/protocol/realms';
 import { diskFull, EngineError, type EngineErrorCode } from './engine-error.ts';
 
 /** The errors for SQLite's primary result codes, which are the low byte of its extended ones. */

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import type { Worker } from 'node:worker_threads';
-import { startWorker } from '@quorate/protocol/internal';
+import { startWorker } from '@quorate/protocol/runtime';
 
 /** The scripts of threads in this package. */
 export type Script =

@@ -71,7 +71,12 @@ const sharedMinMs = 60_000;
 const emptiedMax = 4096;
 
 /** See `ApplyResult`. */
-type LeaseEnds = { readonly endedLeases: bigint[]; revivedLeases?: bigint[]; leavesEmptyLeases?: boolean };
+type LeaseEnds = {
+  readonly endedLeases: bigint[];
+  grantedLeases?: bigint[];
+  revivedLeases?: bigint[];
+  leavesEmptyLeases?: boolean;
+};
 
 /**
  * All leases and the keys that are attached to them. A key is attached to at most one lease, which is that of its
@@ -168,6 +173,7 @@ export class LeaseTable {
         : newLease(id, ttlSeconds, ttlMs, this.#dateMs + ttlMs, purpose === 'shared');
     this.#leases.set(id, lease);
     this.#remember(lease);
+    ((this.#ends ??= { endedLeases: [] }).grantedLeases ??= []).push(id);
   }
 
   /** Prepares a lease that `exists` for a put. An emptied one comes back with the time that it has left. */
@@ -212,7 +218,7 @@ export class LeaseTable {
     this.#withoutKeys.clear();
   }
 
-  /** The leases that were ended or revived since the last call, or null. */
+  /** The leases that were granted, ended or revived since the last call, or null. */
   takeEnds(): LeaseEnds | null {
     const ends = this.#ends;
     this.#ends = null;

@@ -10,7 +10,7 @@ import type {
   VersionsResponse,
 } from '@quorate/protocol';
 import type { KeyVersion } from '../index/key-history.ts';
-import { type Key, type KeyRange, toBytes, toKey, toKeyRange } from '../key-range.ts';
+import { afterPrefix, type Key, type KeyRange, toBytes, toKey, toKeyRange } from '../key-range.ts';
 import type { Reader } from './reader.ts';
 import { responseHeader } from '../response-header.ts';
 import type { SlicedRead } from '../sliced-read.ts';
@@ -111,13 +111,6 @@ export function folderOf(key: Key, separator: Key, prefixLength: number): Key | 
 function after(folder: Key, { end }: KeyRange): KeyRange | null {
   const start = afterPrefix(folder);
   return start === null || (end !== null && start >= end) ? null : { start, end };
-}
-
-/** The first key after all that begin with a prefix, or null if there is none. */
-export function afterPrefix(prefix: Key): Key | null {
-  let at = prefix.length - 1;
-  while (prefix[at] === '\xff') at -= 1;
-  return at === -1 ? null : prefix.slice(0, at) + String.fromCharCode(prefix.charCodeAt(at) + 1);
 }
 
 /** Lists the versions of a key: see browse.proto. */

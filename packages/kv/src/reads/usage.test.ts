@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UsageRequest, type UsageResponse } from '@quorate/protocol';
-import { describeUsage } from '@quorate/protocol/usage-text';
+import { describeUsage } from '@quorate/text';
 import { readAtOnce } from '../sliced-read.ts';
 import { bytes, StoreDriver, text } from '../testing/store-driver.ts';
 

@@ -1,12 +1,12 @@
 import type { UsageRequest, UsageResponse, UsageRow } from '@quorate/protocol';
 import type { Rights } from '../auth/rights.ts';
 import type { KeyHistory, KeyVersion } from '../index/key-history.ts';
-import { type Key, type KeyRange, toBytes, toKey } from '../key-range.ts';
+import { afterPrefix, type Key, type KeyRange, toBytes, toKey } from '../key-range.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
 import { responseHeader } from '../response-header.ts';
 import type { SlicedRead } from '../sliced-read.ts';
 import { StoreError } from '../store-error.ts';
-import { afterPrefix, folderOf } from './browse.ts';
+import { folderOf } from './browse.ts';
 
 const defaultLimit = 20;
 const limitMax = 1_000;

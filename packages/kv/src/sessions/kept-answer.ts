@@ -1,7 +1,8 @@
 import type { KeptAnswer } from '@quorate/protocol';
 import type { CommandOutcome, CommandResponse } from '../commands/command.ts';
+import { toBytes, toKey } from '../key-range.ts';
 import { responseHeader } from '../response-header.ts';
-import { isStoreErrorCode, StoreError } from '../store-error.ts';
+import { isStoreErrorCode, QuotaExceeded, StoreError } from '../store-error.ts';
 
 /** The first answer to a write. */
 export type Answer = {
@@ -45,7 +46,11 @@ type WireOutcome = NonNullable<KeptAnswer['outcome']>;
 
 /** Undefined for commands that no client sends in a session. */
 function toWire(outcome: CommandOutcome): WireOutcome | undefined {
-  if (!outcome.ok) return { $case: 'refusal', refusal: outcome.error.code };
+  if (!outcome.ok) {
+    return outcome.error instanceof QuotaExceeded
+      ? { $case: 'exceededQuota', exceededQuota: toBytes(outcome.error.prefix) }
+      : { $case: 'refusal', refusal: outcome.error.code };
+  }
   const { response } = outcome;
   switch (response.$case) {
     case 'putWithTtl': {
@@ -62,6 +67,8 @@ function toWire(outcome: CommandOutcome): WireOutcome | undefined {
       return response;
     case 'authChange':
       return { $case: 'authChange', authChange: true };
+    case 'quotaChange':
+      return { $case: 'quotaChange', quotaChange: response.existed };
     case 'publishMember':
     case 'leaseCheckpoint':
     case 'expireLeases':
@@ -84,11 +91,16 @@ function fromWire(outcome: WireOutcome): CommandOutcome {
     if (!isStoreErrorCode(outcome.refusal)) throw new RangeError(`unknown refusal ${outcome.refusal}`);
     return { ok: false, error: new StoreError(outcome.refusal) };
   }
+  if (outcome.$case === 'exceededQuota')
+    return { ok: false, error: new QuotaExceeded(toKey(outcome.exceededQuota)) };
   return { ok: true, response: responseOf(outcome) };
 }
 
-function responseOf(outcome: Exclude<WireOutcome, { readonly $case: 'refusal' }>): CommandResponse {
+function responseOf(
+  outcome: Exclude<WireOutcome, { readonly $case: 'refusal' | 'exceededQuota' }>,
+): CommandResponse {
   if (outcome.$case === 'authChange') return { $case: 'authChange' };
+  if (outcome.$case === 'quotaChange') return { $case: 'quotaChange', existed: outcome.quotaChange };
   if (outcome.$case !== 'putWithTtl') return outcome;
   const { put, lease, ttl } = outcome.putWithTtl;
   return { $case: 'putWithTtl', putWithTtl: put ?? { header: undefined, prevKv: undefined }, lease, ttl };

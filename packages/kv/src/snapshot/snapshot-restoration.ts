@@ -19,7 +19,6 @@ const namesOfSource: ReadonlySet<string> = new Set([
   'alarms',
   staleReportsEntryName,
   termsEntryName,
-  defaultRetentionName,
   logClockName,
 ]);
 
@@ -44,6 +43,8 @@ export type Restoration = {
   readonly bumpRevision: number;
   /** Removes older versions. Clients that watch from an old revision learn that it is compacted. */
   readonly markCompacted: boolean;
+  /** Keeps the default retention. A recovery does, because its state is the newest one. */
+  readonly keepsRetention?: boolean;
 };
 
 /** Reads a snapshot's content and counts it. Rejects with a SnapshotError or an error of `content`. */
@@ -64,7 +65,7 @@ export async function* restoredContent(
   open: () => AsyncIterable<Uint8Array>,
   restoration: Restoration,
 ): AsyncGenerator<Uint8Array, void> {
-  const kept = restoration.markCompacted ? (await survey(open())).live : null;
+  const isKept = restoration.markCompacted ? (await survey(open())).live.newestVersions() : null;
   const counts: EncodedCounts = { facts: 0, records: 0 };
   const decoder = new SnapshotDecoder();
   for await (const chunk of open()) {
@@ -74,7 +75,7 @@ export async function* restoredContent(
     } else if (part.kind === 'facts') {
       yield* metadataChunks(restoredMetadata(part.facts, restoration), counts);
     } else if (part.kind === 'records') {
-      yield* recordChunks(kept === null ? part.records : kept.filter(part.records), counts);
+      yield* recordChunks(isKept === null ? part.records : part.records.filter(isKept), counts);
     }
   }
   decoder.expectEnd();
@@ -84,6 +85,7 @@ export async function* restoredContent(
 function restoredMetadata(facts: readonly Fact[], restoration: Restoration): readonly Fact[] {
   return facts
     .filter(({ name }) => !name.startsWith('member/') && !namesOfSource.has(name))
+    .filter(({ name }) => name !== defaultRetentionName || restoration.keepsRetention === true)
     .map((fact) => (fact.name === 'state' ? restoredState(fact, restoration) : fact));
 }
 
@@ -130,10 +132,14 @@ class LiveKeys {
     }
   }
 
-  /** Returns the records of newest versions. */
-  filter(records: readonly PositionedRecord[]): readonly PositionedRecord[] {
-    return records.filter(
-      ({ position, header }) => this.#positions.get(decodeHeader(header).key) === position,
-    );
+  /** Returns a filter for the records of newest versions. It must get all records, in the order of their positions. */
+  newestVersions(): (record: PositionedRecord) => boolean {
+    const positions = new Float64Array(this.#positions.values()).sort();
+    let next = 0;
+    return ({ position }) => {
+      if (position !== positions[next]) return false;
+      next += 1;
+      return true;
+    };
   }
 }

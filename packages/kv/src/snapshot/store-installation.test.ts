@@ -64,6 +64,10 @@ class RecordingEngine implements Engine {
     return this.#inner.read(position);
   }
 
+  valueBytes(position: number): number | null {
+    return this.#inner.valueBytes(position);
+  }
+
   readFrom(position: number, maxRecords: number): readonly PositionedRecord[] {
     return this.#inner.readFrom(position, maxRecords);
   }

@@ -1,4 +1,4 @@
-import { toError } from '@quorate/protocol/internal/realms';
+import { toError } from '@quorate/protocol/realms';
 import { tokenKeyName } from '../auth/auth-table.ts';
 import { checkpointEntryName } from '../index-checkpoint/checkpoint-metadata.ts';
 import type { EngineView, Fact, PositionedRecord } from '../engine/engine.ts';

@@ -90,6 +90,7 @@ export function engineContract(subject: EngineUnderTest): void {
   describe(`the ${subject.name} engine`, () => {
     commitTests(withEngine);
     viewTests(withEngine);
+    valueSizeTests(withEngine);
     test('says whether it is persistent', () =>
       withEngine((engine) => {
         assert.equal(engine.isPersistent, subject.isPersistent);
@@ -101,6 +102,26 @@ export function engineContract(subject: EngineUnderTest): void {
 }
 
 type WithEngine = (work: (engine: Engine, directory: string) => Promise<void> | void) => Promise<void>;
+
+function valueSizeTests(withEngine: WithEngine): void {
+  test('knows the sizes of values, and none for a record that is missing or removed', () =>
+    withEngine((engine) => {
+      const sizes = [0, 1, 4000, 4096, 70_000, 3 * 1024 * 1024, 2];
+      const records = sizes.flatMap((size, at) =>
+        [1, 5000].map((headerBytes, which) => ({
+          position: 2 * at + which + 1,
+          header: new Uint8Array(headerBytes).fill(0xff),
+          // Zeros and invalid UTF-8 show whether an engine measures text.
+          value: new Uint8Array(size).fill(0xc3 * which),
+        })),
+      );
+      assert.equal(engine.valueBytes(1), null);
+      engine.commit(batchOf(1, 0, { records }));
+      for (const { position, value } of records) assert.equal(engine.valueBytes(position), value.length);
+      engine.commit(batchOf(1, 0, { removedPositions: [3] }));
+      assert.deepEqual([engine.valueBytes(3), engine.valueBytes(4), engine.valueBytes(15)], [null, 1, null]);
+    }));
+}
 
 function commitTests(withEngine: WithEngine): void {
   test('is empty at first', () =>

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { type Author, RangeRequest, type TxnRequest } from '@quorate/protocol';
 import fc from 'fast-check';
+import { validateCommand } from '../apply/validation.ts';
 import { thisMember } from '../commands/this-member.ts';
-import { encodeCommand } from '../commands/command.ts';
+import { type CommandBody, encodeCommand } from '../commands/command.ts';
 import type { Engine } from '../engine/engine.ts';
 import { MemoryEngine } from '../engine/memory-engine.ts';
 import { decodeHeader } from '../mvcc/record.ts';
@@ -21,6 +22,7 @@ import { authenticationEnabled, author, authoredCommand } from './auth-arbitrari
 import { type ModelOutcome, toModelOutcome } from './model/model-outcome.ts';
 import { ModelStore, outcomeOf } from './model/model-store.ts';
 import { toStoreResult } from './model/store-protocol.ts';
+import { quotaCommand, quotaPrelude } from './quota-arbitraries.ts';
 import { asSource, noPause } from './snapshot-source.ts';
 import { bytes } from './store-driver.ts';
 
@@ -86,16 +88,29 @@ const historiesOf = (
     { maxLength: 30, size: 'max' },
   );
 
-/** From cluster version 5 on, leases are kept when they lose their keys. */
-const raise: HistoryCommand = {
-  body: { $case: 'raiseVersion', raiseVersion: { version: 5, isNilext: false } },
-  session: undefined,
-};
+/** From cluster version 5 on, leases are kept when they lose their keys. Version 7 has the reserve. */
+function raise(version: number): HistoryStep {
+  const body = { $case: 'raiseVersion', raiseVersion: { version, isNilext: false } } as const;
+  return { type: 'commands', commands: [{ body, session: undefined }] };
+}
 
 /** Random histories, each of which raises the cluster version: at the start, after ten steps, or at the end. */
 export const histories: fc.Arbitrary<readonly HistoryStep[]> = fc
-  .tuple(historiesOf(sessionCommand, fc.constant(thisMember)), fc.constantFrom(0, 0, 10, Infinity))
-  .map(([history, at]) => history.toSpliced(at, 0, { type: 'commands', commands: [raise] }));
+  .tuple(
+    historiesOf(sessionCommand, fc.constant(thisMember)),
+    fc.constantFrom(0, 0, 10, Infinity),
+    fc.constantFrom(5, 7),
+  )
+  .map(([history, at, version]) => history.toSpliced(at, 0, raise(version)));
+
+/** Histories in which quotas change and the store is often full. Some are raised to version 7 only after ten steps. */
+export const quotaHistories: fc.Arbitrary<readonly HistoryStep[]> = fc
+  .tuple(historiesOf(quotaCommand, fc.constant(thisMember)), fc.constantFrom(0, 0, 0, 10))
+  .map(([history, at]) => [
+    raise(6),
+    { type: 'commands', commands: quotaPrelude },
+    ...history.toSpliced(at, 0, raise(7)),
+  ]);
 
 /** Histories in which users must log in, and permissions change. */
 export const guardedHistories: fc.Arbitrary<readonly HistoryStep[]> = historiesOf(
@@ -106,6 +121,7 @@ export const guardedHistories: fc.Arbitrary<readonly HistoryStep[]> = historiesO
 export const storeOptions: fc.Arbitrary<StoreOptions> = fc.record({
   commitMaxEntries: fc.integer({ min: 1, max: 8 }),
   deletionSliceKeys: fc.constantFrom(1, 2, 2048),
+  countStepKeys: fc.constantFrom(1, 2, 512),
   commitMaxBytes: fc.constantFrom(1, 1_000_000),
   checkpoint: fc.record({
     minRecords: fc.integer({ min: 0, max: 10 }),
@@ -120,7 +136,7 @@ export type Reopen = () => Engine;
 export class HistoryRun {
   readonly #reopen: Reopen;
   readonly #options: StoreOptions;
-  readonly #model = new ModelStore();
+  readonly #model: ModelStore;
   readonly #log: { index: number; term: number; data: Uint8Array | null }[] = [];
   #engine: Engine;
   #store: Store;
@@ -130,6 +146,7 @@ export class HistoryRun {
   constructor(reopen: Reopen, options: StoreOptions) {
     this.#reopen = reopen;
     this.#options = options;
+    this.#model = new ModelStore(options.countStepKeys);
     this.#engine = reopen();
     this.#store = Store.open(this.#engine, options);
   }
@@ -221,6 +238,7 @@ export class HistoryRun {
   #apply(commands: readonly (HistoryCommand | null)[]): void {
     const first = this.#log.length;
     const expected: ModelOutcome[] = [];
+    for (const command of commands) if (command !== null) this.#compareReserve(command.body);
     for (const [offset, command] of commands.entries()) {
       const index = first + offset + 1;
       const requestId = { member: 1n, sequence: index };
@@ -237,6 +255,14 @@ export class HistoryRun {
     assert.equal(this.#store.appliedIndex, this.#log.length);
     assert.equal(this.#store.revision, this.#model.revision);
     assert.equal(this.#store.compactedRevision, this.#model.compactedRevision);
+    assert.deepEqual(this.#store.quotas.list(), this.#model.quotas);
+  }
+
+  /** The state machine only tells none from the other levels. Members tell all three apart before they propose. */
+  #compareReserve(body: CommandBody): void {
+    if (outcomeOf(() => validateCommand(body)) !== undefined) return;
+    const expected = this.#model.reserveOf(body);
+    if (expected !== null) assert.equal(this.#store.reserveLevelOf(body), expected);
   }
 
   #compareRead(actual: () => object, expected: () => object): void {
@@ -272,6 +298,7 @@ export class HistoryRun {
         () => this.#model.range(request),
       );
     }
+    assert.deepEqual(this.#store.quotas.list(), this.#model.quotas);
     assert.deepEqual(new Map(this.#store.memberAttributes()), this.#model.members);
     const leases = [...this.#store.leases()].map(({ id, ttlSeconds, remainingMs }) => {
       return [id, { ttlSeconds, remainingMs }] as const;

@@ -1,5 +1,7 @@
 export { DyingThread } from './dying-thread.ts';
 export { ModelAuth } from './model/model-auth.ts';
+export { ModelQuotas } from './model/model-quotas.ts';
+export { reserveOf } from './model/model-reserve.ts';
 export { execute } from './model/store-execution.ts';
 export {
   type Comparison,

@@ -277,6 +277,24 @@ test('watchers that must scan share a few passes over the history', () => {
   assert.ok(history.engine.reads < 3 * 30_000, `${history.engine.reads} reads`);
 });
 
+for (const [large, keysPerRevision, value] of [
+  ['many keys', 20, ''],
+  ['large values', 1, 'x'.repeat(2_000)],
+] as const) {
+  test(`watchers also share a few passes over revisions with ${large}`, () => {
+    const history = new History({
+      watch: { slice: { maxChanges: keysPerRevision > 1 ? 64 : 1024, maxBytes: 8_000 * keysPerRevision } },
+    });
+    const success = Array.from({ length: keysPerRevision }, (_, index) => operation.put(`n${index}`, value));
+    for (let count = 0; count < 1_000; count += 1) history.driver.txn({ success });
+    history.driver.txn({ success: [operation.delete('n0')] });
+    const watch = history.scanners(50, 1_000);
+    history.engine.reads = 0;
+    assert.deepEqual(eventsOf(watch.told()), Array(50).fill('delete n0@1002'));
+    assert.ok(history.engine.reads < 4 * 1_000 * keysPerRevision, `${history.engine.reads} reads`);
+  });
+}
+
 test('synced watchers, watchers that are a little behind, and writes do not wait for the oldest', () => {
   const history = new History({ deletionSliceKeys: 4 }).noise(20_000);
   const { store } = history;

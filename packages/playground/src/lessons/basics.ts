@@ -29,7 +29,7 @@ export const election: Lesson = {
       until: (simulation) => isCalm(simulation),
     },
   ],
-  end: 'The leader has opened its term with an empty entry. A majority has it on disk, so it is committed: a filled box. As long as heartbeats arrive, no ring fills up. (The store itself asks for a pre-vote first. That has a lesson of its own.)',
+  end: 'The leader has opened its term with an empty entry. A majority has it on disk, so it is committed: a filled box. As long as heartbeats arrive, no follower’s ring fills up. (The store itself asks for a pre-vote first. That has a lesson of its own.)',
 };
 
 export const replication: Lesson = {
@@ -70,7 +70,7 @@ export const replication: Lesson = {
       until: (simulation) => hasCommitted(simulation, leaderOf(simulation), 'z=6') && isCalm(simulation),
     },
   ],
-  end: 'An entry is committed when a majority has it on disk. From then on it survives the loss of any minority, because every later majority has a member that knows it.',
+  end: 'The leader commits an entry of its own term when a majority has it on disk. From then on the entry survives the loss of any minority, because every later majority has a member that knows it.',
 };
 
 export const leaderDies: Lesson = {
@@ -107,7 +107,7 @@ export const leaderDies: Lesson = {
       until: (simulation) => simulation.cluster.running().length === 7 && isCalm(simulation),
     },
     {
-      text: 'It follows: a heartbeat has told it about the newer term. If only the process dies, its host closes the connections. The others see that at once, and do not wait for their timers.',
+      text: 'It follows: a heartbeat has told it about the newer term. If only the process dies, its host closes the connections. The others see that at once, and do not wait for a full election timeout.',
       button: 'Kill the process of the leader',
       actions: (simulation) => [{ type: 'kill', member: leaderOf(simulation) }],
       until: (simulation) => simulation.cluster.running().length === 6 && isCalm(simulation),
@@ -157,12 +157,12 @@ export const partition: Lesson = {
       until: (simulation) => hasCommitted(simulation, leaderOf(simulation), 'y=2'),
     },
     {
-      text: 'y=2 is committed, at the same index at which the small side has x=1. Both cannot stay. Heal the network, and see which one does.',
+      text: 'y=2 is committed at index 4. At index 3 the logs disagree: the small side has x=1, and the large side has the empty entry with which its leader opened term 3. Only one can stay. Heal the network, and see which.',
       button: 'Heal the network',
       actions: () => [{ type: 'mend-all' }],
       until: (simulation) =>
         isCalm(simulation) && !holds(simulation, 1, 'x=1') && hasCommitted(simulation, 1, 'y=2'),
     },
   ],
-  end: 'The leader has overwritten x=1. Nobody was lied to: the client of x=1 never heard "done". A minority can keep neither promises nor secrets. It can only wait.',
+  end: 'The leader has overwritten x=1. Nobody was lied to: the client of x=1 never heard "done". A minority cannot commit anything. It can only wait.',
 };

@@ -19,7 +19,7 @@ export const figure8: Lesson = {
   beginsWhen: () => true,
   steps: [
     {
-      text: 'This is figure 8 of the Raft paper. n1 led term 2 and gave its entry to n2 only. n5 led term 3 and wrote another entry at the same place, for itself alone. Now n5 is down, n1 and n2 have lost their link, and n1 campaigns again.',
+      text: 'This is figure 8 of the Raft paper. n1 led term 2 and gave its entry to n2 only. n5 led term 3 and wrote another entry at the same place, for itself alone. Next n5 goes down, n1 and n2 lose their link, and n1 campaigns again.',
       button: 'n1 campaigns',
       actions: () => [
         { type: 'cut-power', member: 5 },
@@ -48,13 +48,13 @@ export const figure8: Lesson = {
       until: (simulation) => leaderOf(simulation) === 5,
     },
     {
-      text: 'n5 has won. Its last entry is of term 3, those of the others are of term 2, so its log counts as more up-to-date. A leader never changes its own log. It changes those of the others.',
+      text: 'n5 has won, and opened term 5 with an empty entry. When it asked for votes, its log ended in term 3, and those of n2, n3 and n4 in term 2. So its log counted as more up-to-date. A leader never overwrites its own entries. It overwrites those of the others.',
       button: 'Watch n5 replicate',
       actions: noActions,
       until: isCalm,
     },
   ],
-  end: 'The entry of term 2 was on a majority, and it is gone. Had n1 committed it, a client would have lost an acknowledged write. So a leader counts only entries of its own term. Earlier ones are committed together with them (section 5.4.2).',
+  end: 'The entry of term 2 was on a majority, and it is overwritten. Only n1 still has it, and loses it when it returns. Had n1 committed it, a client would have lost an acknowledged write. So a leader counts only entries of its own term. Earlier ones are committed together with them (section 5.4.2).',
 };
 
 const three: Scenario = { ...defaultScenario, members: 3, seed: 10 };
@@ -81,7 +81,7 @@ export const disturbance: Lesson = {
       pace: 3,
     },
     {
-      text: 'Nobody hears its campaigns, but each one has raised its term. The other two work as before. Now the links are healed.',
+      text: 'Nobody hears its campaigns, but each one has raised its term. The other two work as before. Now heal the links.',
       button: 'Heal the links',
       actions: healAll,
       until: (simulation) => leaderOf(simulation) === 0,
@@ -110,11 +110,11 @@ export const preVote: Lesson = {
       pace: 3,
     },
     {
-      text: 'It asks whether the others would vote for it. Nobody answers, so it asks again and again, but it enters no new term. Now the links are healed.',
+      text: 'It asks whether the others would vote for it. Nobody answers, so it asks again and again, but it enters no new term. Now heal the links.',
       button: 'Heal the links',
       actions: healAll,
       until: isCalm,
     },
   ],
-  end: 'It has heard its leader and follows again. The term is the same, the leader is the same, and no client noticed anything. Quorate uses pre-vote always.',
+  end: 'It has heard its leader and follows again. The term is the same, the leader is the same, and the other two were never disturbed. Quorate uses pre-vote always.',
 };

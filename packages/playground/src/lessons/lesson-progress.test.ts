@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { replication } from './basics.ts';
 import { LessonProgress } from './lesson-progress.ts';
 import { lessons } from './lessons.ts';
+import { leaderOf } from './situation.ts';
 
 /** Presses the button of the current step, and lets time run until the step is done. */
 function takeStep(progress: LessonProgress): void {
@@ -46,4 +48,40 @@ test('a lesson goes back with its run', () => {
   assert(progress.advance(firstMs + 60_000), 'it stops where the step was done before');
   assert.equal(progress.run.nowMs, firstMs);
   takeStep(progress);
+});
+
+test('time that passes takes the current step, so no text outlives its picture', () => {
+  for (const lesson of lessons) {
+    const [clicked, played] = [new LessonProgress(lesson), new LessonProgress(lesson)];
+    const startMs = played.run.nowMs;
+    if (startMs > 0) {
+      played.run.goTo(0);
+      assert.equal(played.canBegin, false);
+      assert(played.advance(60_000));
+      assert.equal(played.run.nowMs, startMs);
+    }
+    while (clicked.step !== null) {
+      takeStep(clicked);
+      assert(played.advance(60_000));
+    }
+    assert.deepEqual(played.run.record, clicked.run.record);
+    assert.equal(played.isLeft, false);
+  }
+});
+
+test('a lesson knows that its run was changed, and waits for a leader that its step needs', () => {
+  const progress = new LessonProgress(replication);
+  progress.act({ type: 'kill', member: leaderOf(progress.run.simulation) });
+  progress.begin();
+  assert.deepEqual([progress.isLeft, progress.canBegin, progress.isStepBegun], [true, false, false]);
+  progress.advance(progress.run.nowMs + 5000);
+  assert.deepEqual([progress.canBegin, progress.isStepBegun], [true, false]);
+});
+
+test('a step goes on when the leader that it watches is killed', () => {
+  const progress = new LessonProgress(replication);
+  takeStep(progress);
+  progress.begin();
+  progress.act({ type: 'kill', member: leaderOf(progress.run.simulation) });
+  assert(progress.advance(60_000));
 });

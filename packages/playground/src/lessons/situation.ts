@@ -32,8 +32,11 @@ export function holds({ cluster }: Simulation, number: number, text: string): bo
   return cluster.member(number).log.some((entry) => isCommand(entry, text));
 }
 
-/** Whether the member knows that this command is committed. */
+/** Whether the member knows that this command is committed. False for 0, the leader while nobody leads. */
 export function hasCommitted({ cluster }: Simulation, number: number, text: string): boolean {
+  if (number === 0) {
+    return false;
+  }
   const { core, log } = cluster.member(number);
   return core !== null && log.some((entry) => isCommand(entry, text) && entry.index <= core.commit);
 }

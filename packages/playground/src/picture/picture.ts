@@ -9,6 +9,7 @@ import {
   type Role,
 } from '@quorate/raft';
 import type { TestCluster, TestMember } from '@quorate/raft/testing';
+import type { AnsweredPeers } from '../simulation/answered-peers.ts';
 
 /** The part of a cluster that is drawn: plain data that later steps do not change. */
 export type Picture = {
@@ -43,6 +44,8 @@ export type MemoryPicture = {
   readonly timer: number;
   /** The answers to a campaign so far. */
   readonly votes: ReadonlyMap<number, boolean>;
+  /** The peers that have answered a leader since its election and its last quorum check. */
+  readonly heard: readonly number[];
   readonly holdsLease: boolean;
   readonly readsWaiting: number;
 };
@@ -58,6 +61,7 @@ export type MessagePicture = {
 
 export type Surroundings = {
   readonly messages: readonly MessagePicture[];
+  readonly answered: AnsweredPeers;
   readonly isPaused: (member: TestMember) => boolean;
   /** The share of the current tick that has passed at a member. */
   readonly tickShare: (member: TestMember) => number;
@@ -87,24 +91,28 @@ function drawMember(
   cluster: TestCluster,
   member: TestMember,
   configuration: Configuration,
-  { isPaused, tickShare }: Surroundings,
+  surroundings: Surroundings,
 ): MemberPicture {
   const { core, disk, id } = member;
   const kept = disk.restore(member.applied, Number.MAX_SAFE_INTEGER);
   const vote = core === null ? kept.hardState.vote : core.state.vote;
   return {
     number: Number(id),
-    condition: core === null ? 'down' : isPaused(member) ? 'paused' : 'running',
+    condition: core === null ? 'down' : surroundings.isPaused(member) ? 'paused' : 'running',
     term: core === null ? kept.hardState.term : core.term,
     vote: vote === null ? null : Number(vote),
     log: core === null ? kept.entries : [...member.log],
     snapshotIndex: disk.snapshot?.index ?? 0,
     standing: standingOf(configuration, id),
-    memory: core === null ? null : drawMemory(cluster, member, tickShare(member)),
+    memory: core === null ? null : drawMemory(cluster, member, surroundings),
   };
 }
 
-function drawMemory(cluster: TestCluster, member: TestMember, tickShare: number): MemoryPicture {
+function drawMemory(
+  cluster: TestCluster,
+  member: TestMember,
+  { answered, tickShare }: Surroundings,
+): MemoryPicture {
   const { running, options } = member;
   const { role, election } = running.state;
   const [elapsed, total] =
@@ -115,8 +123,9 @@ function drawMemory(cluster: TestCluster, member: TestMember, tickShare: number)
   return {
     role: role.kind,
     status: running.status(),
-    timer: Math.min(1, (elapsed + tickShare) / total),
+    timer: Math.min(1, (elapsed + tickShare(member)) / total),
     votes: new Map([...votes].map(([voter, isGranted]) => [Number(voter), isGranted])),
+    heard: answered.heardBy(member),
     holdsLease: running.holdsLease(cluster.nowMs),
     readsWaiting: role.kind === 'leader' ? role.rounds.pendingReads : running.state.forwardedReads.size,
   };

@@ -43,3 +43,20 @@ test('a picture shows what the disk of a dead member has kept', () => {
     ['down', 2, 1, 1, null],
   );
 });
+
+test('a leader has heard only the peers that answered since its election and its last quorum check', () => {
+  const run = new Run(defaultScenario);
+  const heard = () => drawSimulation(run.simulation).members[0].memory.heard;
+  run.act({ type: 'cut-power', member: 5 });
+  run.act({ type: 'time-out', member: 1 });
+  assert(run.advance(30_000, () => run.simulation.cluster.leader()?.id === 1n));
+  assert.deepEqual(heard(), []);
+  run.advance(run.nowMs + 500);
+  assert.deepEqual(heard(), [2, 3, 4]);
+  run.act({ type: 'cut-power', member: 4 });
+  run.act({ type: 'change-members', voters: [1, 2, 3, 4, 5], learners: [6] });
+  assert.equal(drawSimulation(run.simulation).members.length, 6);
+  assert.deepEqual(heard(), [2, 3, 4]);
+  run.advance(run.nowMs + 2000);
+  assert.deepEqual(heard(), [2, 3, 6]);
+});

@@ -13,6 +13,7 @@ export function drawSimulation(simulation: Simulation): Picture {
       progress: progressOf(flight, nowMs),
       isDoomed: flight.endProgress < 1,
     })),
+    answered: simulation.answered,
     isPaused: (member) => simulation.paused.has(member),
     tickShare: (member) =>
       simulation.paused.has(member) ? 0 : Math.max(0, 1 - (simulation.nextTickMs(member) - nowMs) / tickMs),

@@ -35,6 +35,19 @@ export function openStory(stories: Stories, name: string): Show | null {
   return text === undefined ? null : { kind: 'story', name, playback: new StoryPlayback(tellStory(text)) };
 }
 
+/** The same show at its start, without what the person has done to it. */
+export function reopen(show: Show): Show | null {
+  switch (show.kind) {
+    case 'free':
+      return openFreePlay(show.scenario);
+    case 'lesson':
+      return openLesson(show.progress.lesson.name);
+    case 'story':
+      show.playback.goTo(0);
+      return show;
+  }
+}
+
 /** Opens what an address asks for, and the first lesson without a wish. `faults` says what made no sense. */
 export function openAddress(
   query: URLSearchParams,

@@ -8,6 +8,7 @@ import {
   tickMs,
 } from '@quorate/raft/testing';
 import type { Action } from './action.ts';
+import { AnsweredPeers } from './answered-peers.ts';
 import type { Answer, Happening, Occurrence } from './happening.ts';
 import { type Flight, PostalService } from './postal-service.ts';
 import { membersMax, type Scenario } from './scenario.ts';
@@ -33,6 +34,7 @@ export class Simulation {
   readonly happenings: Happening[] = [];
   readonly post: PostalService;
   readonly paused = new Set<TestMember>();
+  readonly answered = new AnsweredPeers();
   readonly #nextTickMs = new Map<TestMember, number>();
   /** When the flush of a disk ends, and how many writes it completes. */
   readonly #flushes = new Map<TestMember, { readonly endMs: number; readonly writes: number }>();
@@ -64,7 +66,10 @@ export class Simulation {
       automatic: false,
     });
     this.post = new PostalService(seededRandom(scenario.seed, 'network'));
-    this.cluster.onStep = (member, _, output) => this.#note(member, output);
+    this.cluster.onStep = (member, input, output) => {
+      this.answered.note(member, input);
+      this.#note(member, output);
+    };
     for (const [position, member] of [...this.cluster.members.values()].entries()) {
       // Clocks of different machines do not tick together.
       this.#nextTickMs.set(member, Math.round((tickMs * (position + 1)) / membersMax));

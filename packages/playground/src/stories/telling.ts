@@ -1,6 +1,7 @@
 import type { Message, RaftEvent } from '@quorate/raft';
 import { readStory, Stage } from '@quorate/raft/testing';
 import { drawCluster, type MessagePicture, type Picture } from '../picture/picture.ts';
+import { AnsweredPeers } from '../simulation/answered-peers.ts';
 
 /** One moment of a story: a picture, and how far the text has been told. */
 export type Frame = {
@@ -45,6 +46,7 @@ class Recorder implements Telling {
   readonly frames: Frame[] = [];
   readonly events: ToldEvent[] = [];
   readonly #stage = new Stage();
+  readonly #answered = new AnsweredPeers();
   /** Events that no frame shows yet. */
   #news: Omit<ToldEvent, 'frame'>[] = [];
   readonly #numbers = new Map<Message, number>();
@@ -64,7 +66,8 @@ class Recorder implements Telling {
     const effects = this.#stage.perform(command);
     this.passages[passage] = { kind: 'command', text: command, effects };
     // Deliveries are recorded as they happen. The cluster is new after the command `cluster`.
-    this.#stage.cluster.onStep = (member, _, { events }) => {
+    this.#stage.cluster.onStep = (member, input, { events }) => {
+      this.#answered.note(member, input);
       this.#news.push(...events.map((event) => ({ member: Number(member.id), event })));
     };
     this.#stage.cluster.onDelivery = (message, arrived) => this.#deliver(message, !arrived);
@@ -96,6 +99,7 @@ class Recorder implements Telling {
     const { cluster } = this.#stage;
     const picture = drawCluster(cluster, {
       messages: cluster.network.map((message) => this.#pictureOf(message)),
+      answered: this.#answered,
       isPaused: () => false,
       tickShare: () => 0,
     });

@@ -9,10 +9,12 @@ import {
   openFreePlay,
   openLesson,
   openStory,
+  reopen,
   type Show,
   type Stories,
 } from '../playback/show.ts';
 import type { Action } from '../simulation/action.ts';
+import { runMaxMs } from '../simulation/run.ts';
 import { Chooser } from './chooser.tsx';
 import { ClusterView } from './cluster-view.tsx';
 import { LessonCard, StoryCard } from './guide.tsx';
@@ -26,6 +28,9 @@ import { ScenarioForm } from './scenario-form.tsx';
 import { TimeControls } from './time-controls.tsx';
 
 const wantsNoMotion = matchMedia('(prefers-reduced-motion: reduce)');
+const runEndText = `A run ends after ${runMaxMs / 1000} simulated seconds. Go back in time, or play again from the start.`;
+/** The documentation site has this page beside the playground, and `serve.ts` answers at the same address. */
+const nilextGuide = '../guides/one-round-trip-writes.html';
 
 /** The whole page. Everything on it follows from the show and its current time. */
 export function App({ stories }: { readonly stories: Stories }): JSX.Element {
@@ -55,7 +60,13 @@ export function App({ stories }: { readonly stories: Stories }): JSX.Element {
     <>
       <header>
         <h1>Raft to play with</h1>
-        <p>These members run the consensus core of Quorate, unchanged, in your browser.</p>
+        <p>
+          These members run the consensus core of Quorate, unchanged, in your browser. They have no{' '}
+          <a href={nilextGuide} target="_blank">
+            nilext mode
+          </a>
+          , in which a write takes one round trip.
+        </p>
         <Chooser
           show={show}
           stories={stories}
@@ -121,7 +132,14 @@ function Stage({ show, player, onOpen }: StageProps): JSX.Element {
           onMessage={selectMessage}
           onLink={act === null ? null : (between, isCut) => act({ type: isCut ? 'mend' : 'cut', between })}
         />
-        <TimeControls player={player} />
+        <TimeControls
+          player={player}
+          endText={show.kind === 'story' ? 'The story has ended.' : runEndText}
+          onAgain={() => {
+            onOpen(reopen(show));
+            player.play();
+          }}
+        />
         <LogsView picture={picture} />
         <Legend />
       </div>
@@ -154,7 +172,7 @@ function Guide({ show, player, onOpen }: StageProps): JSX.Element {
             progress.begin();
             player.play();
           }}
-          onAgain={() => onOpen(openLesson(progress.lesson.name))}
+          onAgain={() => onOpen(reopen(show))}
           onNext={next === undefined ? null : () => onOpen(openLesson(next.name))}
         />
       );

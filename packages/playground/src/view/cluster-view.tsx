@@ -126,7 +126,8 @@ function Member(props: {
       class={`member ${role} ${condition} ${standing} ${termClass(term)} ${isSelected ? 'selected' : ''}`}
       transform={`translate(${at.x} ${at.y})`}
       role="button"
-      tabIndex={0}
+      // Attributes of SVG are case-sensitive, so `tabIndex` would have no effect.
+      tabindex={0}
       aria-pressed={isSelected}
       aria-label={`n${number}, ${roleText(member)}, term ${term}`}
       onClick={onSelect}

@@ -2,6 +2,7 @@ import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import type { LessonProgress } from '../lessons/lesson-progress.ts';
 import type { StoryPlayback } from '../playback/story-playback.ts';
+import { runMaxMs } from '../simulation/run.ts';
 import type { Passage } from '../stories/telling.ts';
 
 type LessonProps = {
@@ -15,7 +16,8 @@ type LessonProps = {
 
 /** What a lesson says about the picture, and the button that goes on. */
 export function LessonCard({ progress, isPlaying, onBegin, onAgain, onNext }: LessonProps): JSX.Element {
-  const { lesson, position, step, isStepBegun } = progress;
+  const { lesson, position, step, isStepBegun, isLeft } = progress;
+  const isBlocked = progress.run.nowMs >= runMaxMs || (isStepBegun ? isPlaying : !progress.canBegin);
   return (
     <section class="panel guide" aria-label="Lesson">
       <p class="quiet">
@@ -25,9 +27,11 @@ export function LessonCard({ progress, isPlaying, onBegin, onAgain, onNext }: Le
       <p class="text" aria-live="polite">
         {step?.text ?? lesson.end}
       </p>
+      {isLeft && <p class="quiet">You have changed the run, so the picture may differ from this text.</p>}
+      {!isStepBegun && !progress.canBegin && <p class="quiet">This step cannot begin yet. Press Play.</p>}
       <p class="buttons">
         {step !== null && (
-          <button type="button" class="strong next" disabled={isStepBegun && isPlaying} onClick={onBegin}>
+          <button type="button" class="strong next" disabled={isBlocked} onClick={onBegin}>
             {isStepBegun ? (isPlaying ? 'Watch the picture …' : 'Go on') : step.button}
           </button>
         )}

@@ -61,7 +61,10 @@ function Peers({ memory }: { readonly memory: MemoryPicture }): JSX.Element {
           <th scope="col">nextIndex</th>
           <th scope="col">matchIndex</th>
           <th scope="col">in flight</th>
-          <th scope="col" title="Whether the leader has heard from it since the last check of its quorum">
+          <th
+            scope="col"
+            title="Whether it has answered the leader since the election and the last quorum check"
+          >
             heard
           </th>
         </tr>
@@ -73,7 +76,7 @@ function Peers({ memory }: { readonly memory: MemoryPicture }): JSX.Element {
             <td>{peer.next}</td>
             <td>{peer.match}</td>
             <td>{peer.state === 'replicate' ? peer.inflightMessages : peer.state}</td>
-            <td>{peer.recentlyActive ? 'yes' : 'no'}</td>
+            <td>{memory.heard.includes(Number(peer.id)) ? 'yes' : 'no'}</td>
           </tr>
         ))}
       </tbody>

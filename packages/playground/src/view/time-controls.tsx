@@ -2,8 +2,15 @@ import type { JSX } from 'preact';
 import type { Playback } from '../playback/playback.ts';
 import { type Player, speeds } from '../playback/player.ts';
 
+type Props = {
+  readonly player: Player;
+  /** Why time cannot go on at the end. */
+  readonly endText: string;
+  readonly onAgain: () => void;
+};
+
 /** Plays, steps, and goes back. */
-export function TimeControls({ player }: { readonly player: Player }): JSX.Element {
+export function TimeControls({ player, endText, onAgain }: Props): JSX.Element {
   const { playback, isPlaying, factor } = player;
   const step = (move: (playback: Playback) => void) => () => player.stopAnd(move);
   return (
@@ -20,11 +27,10 @@ export function TimeControls({ player }: { readonly player: Player }): JSX.Eleme
         type="button"
         class="strong play"
         title="Space"
-        disabled={playback.isOver}
-        onClick={() => (isPlaying ? player.pause() : player.play())}
+        onClick={() => (playback.isOver ? onAgain() : isPlaying ? player.pause() : player.play())}
       >
         <Icon path={isPlaying ? 'M4 3h3v10H4z M9 3h3v10H9z' : 'M4 2.5v11l9-5.5z'} />
-        {isPlaying ? 'Stop' : 'Play'}
+        {playback.isOver ? 'Play again' : isPlaying ? 'Stop' : 'Play'}
       </button>
       <button
         type="button"
@@ -59,6 +65,7 @@ export function TimeControls({ player }: { readonly player: Player }): JSX.Eleme
           ))}
         </select>
       </label>
+      {playback.isOver && <p role="status">{endText}</p>}
     </div>
   );
 }

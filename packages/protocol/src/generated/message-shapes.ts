@@ -298,6 +298,7 @@ export const messageShapes: MessageShapes = {
     {"name":"success","property":"success","isRepeated":true,"oneof":null,"type":"message","message":"etcdserverpb.RequestOp"},
     {"name":"failure","property":"failure","isRepeated":true,"oneof":null,"type":"message","message":"etcdserverpb.RequestOp"},
     {"name":"turn","property":"turn","isRepeated":false,"oneof":null,"isOptional":true,"type":"message","message":"etcdserverpb.Turn"},
+    {"name":"reserve_level","property":"reserveLevel","isRepeated":false,"oneof":null,"isOptional":true,"type":"uint32"},
   ],
   "etcdserverpb.Turn": [
     {"name":"id","property":"id","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
@@ -517,7 +518,6 @@ export const messageShapes: MessageShapes = {
     {"name":"alarms","property":"alarms","isRepeated":true,"oneof":null,"type":"enum","values":{"NONE":0,"NOSPACE":1,"CORRUPT":2,"STALE":100}},
     {"name":"state","property":"state","isRepeated":false,"oneof":null,"type":"message","message":"quorate.v1.MemberState"},
     {"name":"problem","property":"problem","isRepeated":false,"oneof":null,"type":"string"},
-    {"name":"is_older_release","property":"isOlderRelease","isRepeated":false,"oneof":null,"type":"bool"},
   ],
   "quorate.v1.MemberState": [
     {"name":"version","property":"version","isRepeated":false,"oneof":null,"type":"string"},
@@ -541,6 +541,7 @@ export const messageShapes: MessageShapes = {
     {"name":"backup","property":"backup","isRepeated":false,"oneof":null,"isOptional":true,"type":"message","message":"quorate.v1.BackupState"},
     {"name":"settings","property":"settings","isRepeated":false,"oneof":null,"isOptional":true,"type":"message","message":"quorate.v1.Settings"},
     {"name":"pid","property":"pid","isRepeated":false,"oneof":null,"isOptional":true,"type":"uint32"},
+    {"name":"backup_loss","property":"backupLoss","isRepeated":false,"oneof":null,"isOptional":true,"type":"string"},
   ],
   "quorate.v1.Settings": [
     {"name":"options","property":"options","isRepeated":true,"oneof":null,"type":"message","message":"quorate.v1.Setting"},
@@ -709,6 +710,36 @@ export const messageShapes: MessageShapes = {
     {"name":"remaining_ms","property":"remainingMs","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
     {"name":"value","property":"value","isRepeated":false,"oneof":null,"type":"bytes"},
   ],
+  "quorate.v1.Quota": [
+    {"name":"prefix","property":"prefix","isRepeated":false,"oneof":null,"type":"bytes"},
+    {"name":"max_bytes","property":"maxBytes","isRepeated":false,"oneof":null,"isOptional":true,"type":"uint64","js":"number"},
+    {"name":"max_keys","property":"maxKeys","isRepeated":false,"oneof":null,"isOptional":true,"type":"uint64","js":"number"},
+    {"name":"bytes","property":"bytes","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
+    {"name":"keys","property":"keys","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
+    {"name":"is_counting","property":"isCounting","isRepeated":false,"oneof":null,"type":"bool"},
+  ],
+  "quorate.v1.SetQuotaRequest": [
+    {"name":"prefix","property":"prefix","isRepeated":false,"oneof":null,"type":"bytes"},
+    {"name":"max_bytes","property":"maxBytes","isRepeated":false,"oneof":null,"isOptional":true,"type":"uint64","js":"number"},
+    {"name":"max_keys","property":"maxKeys","isRepeated":false,"oneof":null,"isOptional":true,"type":"uint64","js":"number"},
+  ],
+  "quorate.v1.SetQuotaResponse": [
+    {"name":"header","property":"header","isRepeated":false,"oneof":null,"type":"message","message":"etcdserverpb.ResponseHeader"},
+  ],
+  "quorate.v1.RemoveQuotaRequest": [
+    {"name":"prefix","property":"prefix","isRepeated":false,"oneof":null,"type":"bytes"},
+  ],
+  "quorate.v1.RemoveQuotaResponse": [
+    {"name":"header","property":"header","isRepeated":false,"oneof":null,"type":"message","message":"etcdserverpb.ResponseHeader"},
+    {"name":"removed","property":"removed","isRepeated":false,"oneof":null,"type":"bool"},
+  ],
+  "quorate.v1.ListQuotasRequest": [
+    {"name":"prefix","property":"prefix","isRepeated":false,"oneof":null,"type":"bytes"},
+  ],
+  "quorate.v1.ListQuotasResponse": [
+    {"name":"header","property":"header","isRepeated":false,"oneof":null,"type":"message","message":"etcdserverpb.ResponseHeader"},
+    {"name":"quotas","property":"quotas","isRepeated":true,"oneof":null,"type":"message","message":"quorate.v1.Quota"},
+  ],
   "quorate.v1.OpenSessionRequest": [
     {"name":"idle_ms","property":"idleMs","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
   ],
@@ -865,6 +896,9 @@ export const methodShapes: Readonly<Record<string, MethodShape>> = {
   "/quorate.v1.Leadership/Transfer": {"request":"quorate.v1.TransferLeadershipRequest","response":"quorate.v1.TransferLeadershipResponse"},
   "/quorate.v1.Leases/List": {"request":"quorate.v1.ListLeasesRequest","response":"quorate.v1.ListLeasesResponse"},
   "/quorate.v1.Leases/Queues": {"request":"quorate.v1.ListQueuesRequest","response":"quorate.v1.ListQueuesResponse"},
+  "/quorate.v1.Quotas/Set": {"request":"quorate.v1.SetQuotaRequest","response":"quorate.v1.SetQuotaResponse"},
+  "/quorate.v1.Quotas/Remove": {"request":"quorate.v1.RemoveQuotaRequest","response":"quorate.v1.RemoveQuotaResponse"},
+  "/quorate.v1.Quotas/List": {"request":"quorate.v1.ListQuotasRequest","response":"quorate.v1.ListQuotasResponse"},
   "/quorate.v1.Sessions/Open": {"request":"quorate.v1.OpenSessionRequest","response":"quorate.v1.OpenSessionResponse"},
   "/quorate.v1.Sessions/Close": {"request":"quorate.v1.CloseSessionRequest","response":"quorate.v1.CloseSessionResponse"},
   "/quorate.v1.Sessions/List": {"request":"quorate.v1.ListSessionsRequest","response":"quorate.v1.ListSessionsResponse"},

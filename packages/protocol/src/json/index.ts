@@ -3,5 +3,5 @@ export { fromJson } from './from-json.ts';
 export { gatewayRoutes } from './gateway-routes.ts';
 export { JsonFormatError } from './json-format-error.ts';
 export { jsonText } from './json-text.ts';
-export { type JsonValue, parseJson } from './parse-json.ts';
-export { type JsonObject, toJson } from './to-json.ts';
+export { parseJson } from './parse-json.ts';
+export { toJson } from './to-json.ts';

@@ -1,5 +1,5 @@
 import { messageShapes } from '../generated/message-shapes.ts';
-import { isBytes } from '../realms.ts';
+import { isBytes } from '../runtime/realms.ts';
 import type { FieldShape, MessageShape } from './message-shape.ts';
 
 /** A message in the form that `JSON.stringify` takes. */

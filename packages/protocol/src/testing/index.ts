@@ -23,4 +23,3 @@ export const messageLike: fc.Arbitrary<Buffer> = fc.letrec<{ message: Buffer; fi
     }),
 })).message;
 export { anyCharacter } from './any-character.ts';
-export { savedForms } from './saved-forms.ts';

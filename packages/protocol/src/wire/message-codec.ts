@@ -9,8 +9,6 @@ export type MessageCodec<Message> = {
   decode(input: BinaryReader | Uint8Array, length?: number): Message;
   /** A message with these fields; all others are empty. */
   create(this: void, base?: PartialMessage<Message>): Message;
-  /** @deprecated Use `create`. */
-  fromPartial(this: void, base: PartialMessage<Message>): Message;
 };
 
 /** A message of which any field may be missing, also within the messages that it holds. Ids may be numbers or text. */

@@ -15,7 +15,7 @@ export const noticeDelayMaxMs = 5;
 export class CommitNotices {
   readonly #clock: Pick<Clock, 'setTimer'>;
   readonly #transport: Pick<PeerTransport, 'send'>;
-  /** The followers that last reported no waiting client. Members of earlier releases never say so. */
+  /** The followers that last reported no waiting client. */
   readonly #patient = new Set<MemberId>();
   /** At most one for each peer. */
   readonly #held = new Map<MemberId, Message>();

@@ -8,7 +8,7 @@ type FrequentHook = Exclude<
 
 /** The features of a member, in the order in which their hooks are called. */
 export class FeatureSet {
-  all: Feature[] = [];
+  readonly all: Feature[] = [];
   /**
    * For each hook on the hot path, the features that implement it. Even skipping the other features would cost time.
    */
@@ -34,13 +34,6 @@ export class FeatureSet {
     for (const [hook, features] of Object.entries(this.with)) {
       if (hook in feature) features.push(feature);
     }
-  }
-
-  /** A loop that is already iterating over the features still visits the removed one. */
-  remove(feature: Feature): void {
-    this.all = this.all.filter((each) => each !== feature);
-    for (const hook of Object.keys(this.with) as FrequentHook[])
-      this.with[hook] = this.with[hook].filter((each) => each !== feature);
   }
 
   /** Calls the hooks that follow a step of the core. */

@@ -23,17 +23,17 @@ export class ForwardedWrites implements Feature {
 
   drops(message: Message): boolean {
     if (message.type !== 'forwarded-proposals') return false;
-    const { core, clock, admission, electionTimeoutMs, memberId } = this.#driver;
+    const { core, clock, admission, electionTimeoutMs, memberId, writes } = this.#driver;
     const { from, term, proposals } = message;
     if (core.role !== 'leader' || term !== core.term) return false;
     // In an overload, assume that forwarded writes have the same timeout as the writes that were refused.
     const tooShortMs = admission.shedder.tooShortMs ?? 0;
     const timeMs = tooShortMs >= timeoutMinMs ? tooShortMs : timeoutMaxMs + 2 * electionTimeoutMs;
     const bytes = proposals.reduce((sum, { data }) => sum + data.length, 0);
-    if (
-      !admission.refuses({ deadlineMs: clock.monotonicMs() + timeMs, caller: this }, bytes, proposals.length)
-    )
-      return false;
+    const call = { deadlineMs: clock.monotonicMs() + timeMs, caller: this };
+    // Forwarded writes have passed the follower's window, so they overtake all writes before the leader's.
+    const ahead = admission.shedder.size - writes.queued;
+    if (!admission.refuses(call, bytes, proposals.length, ahead)) return false;
     const ids = proposals.map(({ id }) => id);
     const reason = 'uncommitted-limit';
     this.#driver.send({ type: 'proposals-refused', from: memberId, to: from, term, ids, reason });

@@ -1,5 +1,5 @@
 import { decodeCommand, StoreError, validateCommand } from '@quorate/kv';
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { messageOf } from '@quorate/protocol/realms';
 import type { MemberId, Message, MonotonicMs, RaftCore } from '@quorate/raft';
 import type { CoreObserver } from '../options/core-observer.ts';
 import type { Clock, Logger } from '../ports.ts';

@@ -50,16 +50,16 @@ export class WriteAdmission {
   /**
    * Whether `count` writes with a total size of `bytes` must be refused. If not, each must take a ticket from
    * `shedder`. Clients rely on the order of writes that they send together, so a caller's writes right behind a refused
-   * write are refused too.
+   * write are refused too. `ahead` is the number of writes that would be served before these.
    */
-  refuses({ caller, deadlineMs }: Call, bytes: number, count = 1): boolean {
+  refuses({ caller, deadlineMs }: Call, bytes: number, count = 1, ahead = this.shedder.size): boolean {
     const refused = this.#refused;
     if (caller === undefined) return false;
     if (refused.size > 0 && refused.has(caller)) return true;
     if (this.#isSaturated && bytes <= count * smallMaxBytes) return false;
     // Abandoned writes may be lost, and only a later write can show that.
     if (this.shedder.size === this.#abandoned.size && this.#abandoned.size > 0) return false;
-    if (!this.shedder.refuses(deadlineMs, this.shedder.size + count - 1)) return false;
+    if (!this.shedder.refuses(deadlineMs, ahead + count - 1)) return false;
     if (refused.size === 0) this.#clock.defer(() => refused.clear());
     refused.add(caller);
     return true;

@@ -152,7 +152,7 @@ describe('a silent leader', () => {
     await cluster.clock.advance(300);
     return isReplaced;
   }
-  const health = () => ({ silenceMinMs: 400 });
+  const health = () => ({ silenceMinMs: 400, leaderPriority: 0 });
 
   test('is replaced before the election timeout, but not before the floor', async () => {
     await using cluster = await start({ health });

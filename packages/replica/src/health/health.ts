@@ -68,7 +68,7 @@ export class Health implements Feature {
 
   constructor(driver: Driver) {
     this.#driver = driver;
-    this.leaderPriority = driver.options.health?.leaderPriority ?? 0;
+    this.leaderPriority = driver.options.health.leaderPriority;
     this.#loop = new LoopDelay(driver.options.tickMs);
     this.#restsUntilMs = driver.clock.monotonicMs() + restAfterStartMs;
   }
@@ -193,9 +193,7 @@ export class Health implements Feature {
     if (to !== null) this.#handOver(to, healthy === null ? null : impairment, conditions, nowMs);
   }
 
-  /**
-   * Polls the other voters. The result omits voters that do not answer in time, and voters that run earlier releases.
-   */
+  /** Polls the other voters. The result omits voters that do not answer in time. */
   async #ask(): Promise<Conditions> {
     const { core, clock, memberId, options, electionTimeoutMs } = this.#driver;
     const call = { deadlineMs: clock.monotonicMs() + Math.max(2 * options.tickMs, electionTimeoutMs / 5) };
@@ -207,7 +205,7 @@ export class Health implements Feature {
         this.#mayBeOutranked ||= condition.priority > this.leaderPriority;
       } catch (error) {
         if (!(error instanceof PeerCallError)) throw error;
-        this.#mayBeOutranked ||= error.refusal?.code !== 'unsupported-request';
+        this.#mayBeOutranked = true;
       }
     };
     await Promise.all(

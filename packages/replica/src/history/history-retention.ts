@@ -6,9 +6,8 @@ import type { Feature } from '../driver/feature.ts';
 import type { DefaultRetention, RetentionPolicy } from '../options/history-options.ts';
 import { ReplicaError } from '../replica-error.ts';
 import type { ClusterClock } from '../time/cluster-clock.ts';
-import { ClockUncertainty, markOffsetMs } from '../time/clock-policies.ts';
+import { ClockUncertainty } from '../time/clock-policies.ts';
 import { revisionOfAge } from './read-time-marks.ts';
-import type { RevisionTimes } from './revision-times.ts';
 
 /** As in etcd: the longest interval between compactions by age, and the interval between compactions by number. */
 const periodicIntervalMaxMs = 3_600_000;
@@ -24,16 +23,14 @@ const proposalTimeoutMs = 10_000;
  */
 export class HistoryRetention implements Feature {
   readonly #driver: Driver;
-  readonly #times: RevisionTimes;
   readonly #policy: RetentionPolicy;
   readonly #wallClock: ClusterClock;
   readonly #uncertainty = new ClockUncertainty();
   #nextCheckMs = Number.NEGATIVE_INFINITY;
 
-  constructor(driver: Driver, wallClock: ClusterClock, times: RevisionTimes, policy: RetentionPolicy) {
+  constructor(driver: Driver, wallClock: ClusterClock, policy: RetentionPolicy) {
     this.#driver = driver;
     this.#wallClock = wallClock;
-    this.#times = times;
     this.#policy = policy;
   }
 
@@ -98,9 +95,8 @@ export class HistoryRetention implements Feature {
     const measurement = await this.#wallClock.measure();
     if (measurement === null || this.#driver.isStopped) return 0;
     const uncertaintyMs = this.#uncertainty.uncertaintyMs(measurement);
-    const offsetMs = markOffsetMs(measurement);
-    const nowMs = measurement.atMs + offsetMs;
-    return revisionOfAge(this.#times.marks(offsetMs), store.compactedRevision, nowMs, ageMs + uncertaintyMs);
+    const nowMs = measurement.atMs + measurement.highMs;
+    return revisionOfAge(store.times.marks, store.compactedRevision, nowMs, ageMs + uncertaintyMs);
   }
 
   /** Resolves with whether there was something to compact. */

@@ -10,7 +10,7 @@ const byDefault = { mode: 'default', retentionMs: dayMs, minVersions: 10 } as co
 
 async function found(options: ReplicaClusterOptions) {
   const cluster = await ReplicaCluster.start({ tickMs: 50, ...options });
-  await cluster.clock.finish((await cluster.awaitLeader()).clusterVersion.raiseIfNew(call));
+  await cluster.clock.finish((await cluster.awaitLeader()).clusterVersion.raiseBeforeServing(call));
   return cluster;
 }
 
@@ -36,51 +36,34 @@ async function restart(cluster: ReplicaCluster, meanwhile: () => unknown = () =>
 const wallTimeOf = (member: Replica, revision: number) =>
   member.revisionTimes.spans().find((span) => span.revision === revision)?.fromMs;
 
-for (const max of [5, 6]) {
-  test(`version ${max}: the cluster remembers when, through the loss of its leader and a restart, and logs nothing while idle`, async () => {
-    await using cluster = await found({ versionPolicy: () => ({ max }), members: 3 });
-    const first = await write(cluster);
-    await cluster.clock.advance(100);
-    await cluster.stop((await cluster.awaitLeader()).status().memberId);
-    const second = await write(cluster);
-    await cluster.clock.advance(2_500);
-    const leader = await restart(cluster);
-    const { lastIndex } = leader.status();
-    await cluster.clock.advance(3_000);
-    assert.equal(leader.status().lastIndex, lastIndex);
-    // Without timestamps, the successor has learned of the first commit by a delayed notice.
-    for (const member of [1, 2, 3].map((number) => cluster.member(number))) {
-      assert.deepEqual(
-        [wallTimeOf(member, 2), wallTimeOf(member, 3)],
-        max === 5 ? [first + 5, second] : [first + 1, second + 1],
-      );
-    }
-  });
-}
+test('the cluster remembers when, through the loss of its leader and a restart, and logs nothing while idle', async () => {
+  await using cluster = await found({ members: 3 });
+  const first = await write(cluster);
+  await cluster.clock.advance(100);
+  await cluster.stop((await cluster.awaitLeader()).status().memberId);
+  const second = await write(cluster);
+  await cluster.clock.advance(2_500);
+  const leader = await restart(cluster);
+  const { lastIndex } = leader.status();
+  await cluster.clock.advance(3_000);
+  assert.equal(leader.status().lastIndex, lastIndex);
+  for (const member of [1, 2, 3].map((number) => cluster.member(number))) {
+    assert.deepEqual([wallTimeOf(member, 2), wallTimeOf(member, 3)], [first + 1, second + 1]);
+  }
+});
 
-for (const max of [5, 6]) {
-  test(`version ${max}: a follower does not take its revision for the latest while the leader is silent`, async () => {
-    await using cluster = await found({ versionPolicy: () => ({ max }), members: 3 });
-    await write(cluster);
-    await cluster.clock.advance(200);
-    const { memberId } = (await cluster.awaitLeader()).status();
-    const follower = cluster.member(cluster.member(1).status().memberId === memberId ? 2 : 1);
-    await cluster.stop(memberId);
-    const stoppedMs = cluster.clock.wallMs();
-    await cluster.clock.advance(300);
-    assert.equal(follower.status().leader, memberId);
-    const untilMs = follower.revisionTimes.spans().at(-1)?.untilMs ?? 0;
-    assert(stoppedMs - 100 <= untilMs && untilMs <= stoppedMs);
-  });
-}
-
-test('below cluster version 4 the times stay out of the log', async () => {
-  await using cluster = await found({ members: 1, versionPolicy: () => ({ max: 3 }) });
-  const dateMs = await write(cluster);
-  await cluster.clock.advance(2_000);
-  assert.equal(wallTimeOf(cluster.member(1), 2), dateMs);
-  const { times } = (await restart(cluster)).store;
-  assert.deepEqual([times.marks, times.hasDefaultRetention], [[], false]);
+test('a follower does not take its revision for the latest while the leader is silent', async () => {
+  await using cluster = await found({ members: 3 });
+  await write(cluster);
+  await cluster.clock.advance(200);
+  const { memberId } = (await cluster.awaitLeader()).status();
+  const follower = cluster.member(cluster.member(1).status().memberId === memberId ? 2 : 1);
+  await cluster.stop(memberId);
+  const stoppedMs = cluster.clock.wallMs();
+  await cluster.clock.advance(300);
+  assert.equal(follower.status().leader, memberId);
+  const untilMs = follower.revisionTimes.spans().at(-1)?.untilMs ?? 0;
+  assert(stoppedMs - 100 <= untilMs && untilMs <= stoppedMs);
 });
 
 test('a program that runs for milliseconds keeps a day, and at least so many versions', async () => {
@@ -108,49 +91,43 @@ for (const [retention, expected] of [
       versionPolicy: () => ({ max }),
     });
     await write(cluster, 30);
-    await cluster.clock.finish((await restart(cluster, () => (max = 4))).clusterVersion.raiseIfNew(call));
+    const member = await restart(cluster, () => (max = 6));
+    await cluster.clock.finish(member.clusterVersion.raiseBeforeServing(call));
+    // The first command after the raise gives the old revisions a time.
+    await cluster.clock.finish(member.sessions.open(0, call));
     assert.equal((await restart(cluster, () => (aheadMs = 2 * dayMs))).store.compactedRevision, expected);
   });
 }
 
-for (const max of [5, 6]) {
-  test(`version ${max}: a clock that jumps ahead and returns compacts nothing, and spoils no other time`, async () => {
-    let aheadMs = 0;
-    const retention = { mode: 'periodic', retentionMs: 10_000 } as const;
-    await using cluster = await found({
-      versionPolicy: () => ({ max }),
-      members: 1,
-      retention,
-      clockAheadMs: () => aheadMs,
-    });
-    const timestamps = [];
-    for (aheadMs of [0, 365 * dayMs, 0]) {
-      if (max === 6) await cluster.clock.advance(100);
-      timestamps.push((max === 6 ? 1 : 0) + (await write(cluster)));
-      await cluster.clock.advance(2_500);
-    }
-    const member = cluster.member(1);
-    assert.deepEqual(
-      [2, 3, 4].map((revision) => wallTimeOf(member, revision)),
-      [timestamps[0], timestamps[2], timestamps[2]],
-      'of the write under the wrong clock, only its end is known',
-    );
-    assert.equal(member.store.compactedRevision, 0);
-    await cluster.clock.until(() => member.store.compactedRevision === 4, 20_000);
+test('a clock that jumps ahead and returns compacts nothing, and spoils no other time', async () => {
+  let aheadMs = 0;
+  const retention = { mode: 'periodic', retentionMs: 10_000 } as const;
+  await using cluster = await found({
+    members: 1,
+    retention,
+    clockAheadMs: () => aheadMs,
   });
-}
+  const timestamps = [];
+  for (aheadMs of [0, 365 * dayMs, 0]) {
+    await cluster.clock.advance(100);
+    timestamps.push(1 + (await write(cluster)));
+    await cluster.clock.advance(2_500);
+  }
+  const member = cluster.member(1);
+  assert.deepEqual(
+    [2, 3, 4].map((revision) => wallTimeOf(member, revision)),
+    [timestamps[0], timestamps[2], timestamps[2]],
+    'of the write under the wrong clock, only its end is known',
+  );
+  assert.equal(member.store.compactedRevision, 0);
+  await cluster.clock.until(() => member.store.compactedRevision === 4, 20_000);
+});
 
-for (const [days, max] of [
-  [365, 5],
-  [-365, 5],
-  [365, 6],
-  [-365, 6],
-]) {
-  test(`version ${max}: a leader that starts with a clock ${days} days ahead is outvoted`, async () => {
+for (const days of [365, -365]) {
+  test(`a leader that starts with a clock ${days} days ahead is outvoted`, async () => {
     let aheadMs = 0;
     await using cluster = await found({
       members: 3,
-      versionPolicy: () => ({ max }),
       retention: byDefault,
       clockAheadMs: (member) => (member === 1 ? aheadMs : 0),
       health: (member) => ({ leaderPriority: member === 1 ? 1 : 0 }),
@@ -163,20 +140,7 @@ for (const [days, max] of [
     await cluster.clock.advance(3_000);
     assert.deepEqual(
       [wallTimeOf(cluster.member(2), 32), cluster.member(2).store.compactedRevision],
-      [dateMs + (max === 6 ? 1 : 0), 0],
+      [dateMs + 1, 0],
     );
   });
 }
-
-test('the notes from before the raise stay beside the timestamps', async () => {
-  let max = 3;
-  await using cluster = await found({ members: 1, versionPolicy: () => ({ max }) });
-  const member = await restart(cluster, () => (max = 6));
-  await cluster.clock.advance(100);
-  const before = await write(cluster);
-  await cluster.clock.advance(100);
-  await cluster.clock.finish(member.clusterVersion.raise(call));
-  const after = await write(cluster);
-  const restarted = await restart(cluster);
-  assert.deepEqual([wallTimeOf(restarted, 2), wallTimeOf(restarted, 3)], [before, after + 1]);
-});

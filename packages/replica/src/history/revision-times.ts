@@ -1,7 +1,6 @@
-import { marksMax } from '@quorate/kv/internal';
-import type { RevisionSpan, TimeMark } from '@quorate/protocol';
+import { marksMax } from '@quorate/kv';
+import type { RevisionSpan } from '@quorate/protocol';
 import type { Driver } from '../driver/driver.ts';
-import type { RevisionNotes } from '../time/legacy/revision-notes.ts';
 import type { Timestamps } from '../time/timestamps.ts';
 import { spansOf } from './read-time-marks.ts';
 
@@ -9,29 +8,18 @@ import { spansOf } from './read-time-marks.ts';
 export class RevisionTimes {
   readonly #driver: Driver;
   readonly #timestamps: Timestamps;
-  readonly #notes: RevisionNotes;
 
-  constructor(driver: Driver, timestamps: Timestamps, notes: RevisionNotes) {
+  constructor(driver: Driver, timestamps: Timestamps) {
     this.#driver = driver;
     this.#timestamps = timestamps;
-    this.#notes = notes;
   }
 
   /** The oldest first, and at most 2,048. The older they are, the more revisions between them are left out. */
   spans(): RevisionSpan[] {
-    const { clock } = this.#driver;
-    const wallMs = clock.wallMs();
-    const spans = this.#timestamps.isOn
-      ? this.#loggedSpans()
-      : spansOf(this.#notes.marks(wallMs - clock.monotonicMs()), Math.ceil(wallMs));
+    const spans = this.#loggedSpans();
     // The newest marks may push the spans over the limit. Drop every second span among the oldest.
     const excess = spans.length - marksMax;
     return spans.filter((_, index) => index >= 2 * excess || index % 2 === 0);
-  }
-
-  /** Below cluster version 6, the newest marks are stamped by adding `offsetMs` to the monotonic clock. */
-  marks(offsetMs: number): readonly Readonly<TimeMark>[] {
-    return this.#timestamps.isOn ? this.#driver.store.times.marks : this.#notes.marks(offsetMs);
   }
 
   /**

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lineageOf, standingStaleReports } from '@quorate/kv/internal';
+import { lineageOf, standingStaleReports } from '@quorate/kv';
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType, PutRequest } from '@quorate/protocol';
 import { seededRandom } from '@quorate/raft/testing';
 import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
@@ -47,7 +47,9 @@ async function branch(realKeys: number, copyKeys: number, options = {}) {
       return (seed += 10);
     },
   });
-  await cluster.clock.finish((await cluster.awaitLeader()).clusterVersion.raiseIfNew(callOf(cluster)));
+  await cluster.clock.finish(
+    (await cluster.awaitLeader()).clusterVersion.raiseBeforeServing(callOf(cluster)),
+  );
   await write(cluster, 'early', 2);
   for (const id of cluster.ids) await cluster.stop(id);
   const [real, copies] = [[...cluster.disks], await Promise.all(cluster.disks.map(copyOf))];

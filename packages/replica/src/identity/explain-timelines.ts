@@ -1,4 +1,4 @@
-import { advice, type Wording } from '@quorate/protocol/internal';
+import { advice, type Wording } from '@quorate/text';
 
 /** One side of a conflict: who has the data, and `OwnTimeline.summary` of it. */
 export type TimelineSide = { readonly holder: string; readonly summary: string };

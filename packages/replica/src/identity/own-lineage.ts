@@ -1,5 +1,4 @@
-import { encodeCommand, thisMember } from '@quorate/kv';
-import { extendLineage, lineageOf, termStartIn, versionOfKind } from '@quorate/kv/internal';
+import { encodeCommand, extendLineage, lineageOf, termStartIn, thisMember, versionOfKind } from '@quorate/kv';
 import type { Lineage, TermStart } from '@quorate/protocol';
 import { type Entry, type LogIndex, type RaftCore, type Term, toLogIndex } from '@quorate/raft';
 import type { ReplicaOptions } from '../options/replica-options.ts';
@@ -77,7 +76,7 @@ export class OwnLineage {
    */
   firstCommand(term: Term, index: LogIndex): Uint8Array | null {
     const { store, data, random } = this.#parts;
-    const version = Math.max(store.versions.formatVersion, data?.directory.formatVersion ?? 0);
+    const version = Math.max(store.versions.formatVersion, data.directory.formatVersion);
     if (version < versionOfKind.startTerm && this.#current.starts.length === 0) return null;
     const body = { $case: 'startTerm', startTerm: { id: randomId(random), term, index } } as const;
     return encodeCommand({ requestId: undefined, body, author: thisMember });

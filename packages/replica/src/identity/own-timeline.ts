@@ -1,6 +1,5 @@
-import type { Store } from '@quorate/kv';
-import { historyStartIn } from '@quorate/kv/internal';
-import { formatDate } from '@quorate/protocol/internal';
+import { historyStartIn, type Store } from '@quorate/kv';
+import { formatDate } from '@quorate/text';
 import { type Entry, type Input, type Output, type RaftCore, toLogIndex } from '@quorate/raft';
 import type { ReplicaOptions } from '../options/replica-options.ts';
 import { ReplicaError } from '../replica-error.ts';
@@ -36,7 +35,7 @@ export class OwnTimeline {
   constructor(parts: Parts) {
     this.#parts = parts;
     this.lineage = new OwnLineage(parts);
-    this.#start = parts.data?.directory.identity.history ?? appliedTimeline(parts.store, parts.clusterId);
+    this.#start = parts.data.directory.identity.history ?? appliedTimeline(parts.store, parts.clusterId);
     this.#isCommitted = this.#start !== null;
     this.#claim = claimOf(this.#start);
   }
@@ -88,7 +87,7 @@ export class OwnTimeline {
     if (applied !== null && isCommitted && applied.id !== id) {
       throw new ReplicaError(
         'other-history',
-        `${data?.directory.path ?? 'the data directory'} belongs to history ${id.toString(16)}, and its state machine to history ${applied.id.toString(16)}: put back the files of one directory`,
+        `${data.directory.path} belongs to history ${id.toString(16)}, and its state machine to history ${applied.id.toString(16)}: put back the files of one directory`,
       );
     }
     if (!isCommitted) this.#installed(core, store.appliedIndex);

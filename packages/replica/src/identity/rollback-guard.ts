@@ -1,5 +1,5 @@
-import { versionOfKind } from '@quorate/kv/internal';
-import { advice, carryAdvice, type Wording } from '@quorate/protocol/internal';
+import { versionOfKind } from '@quorate/kv';
+import { advice, carryAdvice, type Wording } from '@quorate/text';
 import {
   formatMemberId,
   type Input,
@@ -79,7 +79,7 @@ export class RollbackGuard implements Feature {
   }
 
   get #isUnpublished(): boolean {
-    return this.#driver.options.data?.directory.identity.unpublished === true;
+    return this.#driver.options.data.directory.identity.unpublished === true;
   }
 
   /**
@@ -105,7 +105,7 @@ export class RollbackGuard implements Feature {
 
   #lose(witness: MemberId, lostIndex: LogIndex): void {
     const { options, core } = this.#driver;
-    const directory = options.data?.directory;
+    const directory = options.data.directory;
     // The directory is new, so the member has run before with another directory.
     if (this.#isUnpublished) return this.#membership.knownBefore(witness);
     const { memberId } = options;
@@ -115,13 +115,10 @@ export class RollbackGuard implements Feature {
     const stop = (error: unknown): void => this.#driver.fail(error);
     // Without the record, a later leader would take the member for one that is only behind.
     const termId = termIdAt(this.#own.lineage.current, core.commit);
-    const hasTermIds = termId !== null && (directory?.formatVersion ?? 0) >= versionOfKind.startTerm;
+    const hasTermIds = termId !== null && directory.formatVersion >= versionOfKind.startTerm;
     const kept = hasTermIds && { keptEntry: { index: core.commit, termId } };
-    const recorded = directory?.changeIdentity((identity) => ({ ...identity, lostIndex, ...kept }));
-    this.#stopping = Promise.resolve(recorded).then(
-      () => stop(rolledBack(directory, lostIndex, remedy)),
-      stop,
-    );
+    const recorded = directory.changeIdentity((identity) => ({ ...identity, lostIndex, ...kept }));
+    this.#stopping = recorded.then(() => stop(rolledBack(directory, lostIndex, remedy)), stop);
   }
 }
 
@@ -134,13 +131,13 @@ function impliedIndex(message: Message): number {
 }
 
 /** Throws a StorageError `damaged` if an earlier run has found that the directory was set back. */
-export function refuseRolledBack(directory: DataDirectory | undefined): void {
-  const lostIndex = directory?.identity.lostIndex;
+export function refuseRolledBack(directory: DataDirectory): void {
+  const lostIndex = directory.identity.lostIndex;
   if (lostIndex !== undefined) throw rolledBack(directory, lostIndex, '');
 }
 
-function rolledBack(directory: DataDirectory | undefined, lostIndex: number, remedy: Wording): StorageError {
-  const file = directory?.logDirectory ?? 'the log';
+function rolledBack(directory: DataDirectory, lostIndex: number, remedy: Wording): StorageError {
+  const file = directory.logDirectory;
   const reason = `it had entry ${lostIndex}, and has lost it: the disk was set back to an earlier state, such as a snapshot of a virtual machine`;
   const message = advice`${file} is damaged: ${reason}. The member must not run with this data${remedy}`;
   return carryAdvice(new StorageError('damaged', String(message), { file, reason }), message);

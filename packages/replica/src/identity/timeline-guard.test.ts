@@ -12,7 +12,7 @@ const callOf = ({ clock }: ReplicaCluster) => ({ deadlineMs: clock.monotonicMs()
 async function bootstrap(seed: number, keys: number, options: Partial<ReplicaClusterOptions> = {}) {
   const cluster = await ReplicaCluster.start({ members: 3, seed, ...options });
   const leader = await cluster.awaitLeader();
-  await cluster.clock.finish(leader.clusterVersion.raiseIfNew(callOf(cluster)));
+  await cluster.clock.finish(leader.clusterVersion.raiseBeforeServing(callOf(cluster)));
   for (let key = 1; key <= keys; key += 1) {
     const put = PutRequest.create({ key: Uint8Array.of(key) });
     await cluster.clock.finish(leader.propose({ $case: 'put', put }, callOf(cluster)));

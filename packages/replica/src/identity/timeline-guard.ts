@@ -1,6 +1,6 @@
 import type { StaleReport } from '@quorate/protocol';
-import { logged, type Wording } from '@quorate/protocol/internal';
-import { peerProblemPhrases } from '@quorate/protocol/internal/findings';
+import { logged, type Wording } from '@quorate/text';
+import { peerProblemPhrases } from '@quorate/text/findings';
 import {
   type Input,
   type MemberId,
@@ -55,8 +55,8 @@ export class TimelineGuard implements Feature {
     this.#alarm = alarm;
     this.#driver = driver;
     this.#own = own;
-    const directory = driver.options.data?.directory;
-    this.#isRecorded = directory === undefined || directory.identity.history !== undefined;
+    const directory = driver.options.data.directory;
+    this.#isRecorded = directory.identity.history !== undefined;
   }
 
   /** See `TimelineHandshake.met`. */
@@ -180,7 +180,7 @@ export class TimelineGuard implements Feature {
     const { persister, options } = this.#driver;
     const { id, index } = this.#own.claim;
     const write = async (): Promise<void> =>
-      options.data?.directory.changeIdentity((identity) => ({ ...identity, history: { id, index } }));
+      options.data.directory.changeIdentity((identity) => ({ ...identity, history: { id, index } }));
     persister.exclusive(write).catch((error: unknown) => {
       if (!this.#driver.isStopped) this.#driver.fail(error);
     });
@@ -223,7 +223,7 @@ export class TimelineGuard implements Feature {
       summary === null ? [] : [{ holder: this.#driver.nameOf(peer), summary }],
     );
     if (own === null || others.length < this.#foreign.size) return null;
-    const holder = this.#driver.options.data?.directory.path ?? 'this member';
+    const holder = this.#driver.options.data.directory.path;
     return explainTimelines({ holder, summary: own }, others, this.#isBranch);
   }
 }

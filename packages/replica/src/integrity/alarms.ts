@@ -1,13 +1,18 @@
 import { type CommandBody, StoreError, takesSpace, thisMember } from '@quorate/kv';
-import { type AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '@quorate/protocol';
-import { advice, logged, setting } from '@quorate/protocol/internal';
-import { describeUsage } from '@quorate/protocol/usage-text';
+import {
+  type AlarmRequest,
+  AlarmRequest_AlarmAction as AlarmAction,
+  AlarmType,
+  reserveLevels,
+} from '@quorate/protocol';
+import { advice, describeUsage, logged, setting } from '@quorate/text';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
 import type { LargestPrefixes } from './largest-prefixes.ts';
 import { type QuotaCompaction, roomAgainRatio } from './quota-compaction.ts';
 import { QuotaMeter } from './quota-meter.ts';
+import { Reserve, type ReserveUse } from './reserve.ts';
 
 /** The time limit of one attempt to raise or clear an alarm, in milliseconds. */
 const attemptMs = 5_000;
@@ -35,17 +40,23 @@ export class Alarms implements Feature {
   #attempt: Promise<void> | null = null;
   #pausedUntilMs: MonotonicMs = 0;
   #usedBytes: number;
+  readonly #reserve: Reserve;
+  /** The store's `writtenBytes` at the last tick. It is kept up to date only under an alarm. */
+  #writtenBytes: number;
 
   constructor(driver: Driver, compaction: QuotaCompaction | null, largest: LargestPrefixes) {
     this.#largest = largest;
     this.#driver = driver;
     this.#compaction = compaction;
     this.#meter = compaction?.meter ?? new QuotaMeter(driver.store, this.#quotaBytes);
+    this.#reserve = compaction?.reserve ?? new Reserve(driver.store, this.#meter, this.#quotaBytes);
     this.#usedBytes = this.#meter.measure();
+    this.#writtenBytes = driver.store.writtenBytes;
   }
 
   /** Throws a StoreError `no-space` if a command of this size would exceed the quota, and nothing makes room. */
   admit(body: CommandBody, bytes: number): void {
+    if (this.#reserve.isProtected) this.#protectSmallerMember(body, bytes);
     if (this.#compaction !== null || !takesSpace(body) || this.#usedBytes + bytes <= this.#quotaBytes) return;
     // Space may have been freed since the last tick.
     this.#usedBytes = this.#meter.measure();
@@ -58,7 +69,28 @@ export class Alarms implements Feature {
   /** Raises or clears an alarm if necessary. Called at each tick, on every member. */
   ticked(nowMs: MonotonicMs): void {
     this.#usedBytes = this.#meter.measure();
+    if (this.#reserve.update(this.#usedBytes)) this.#writtenBytes = this.#driver.store.writtenBytes;
     this.#request(this.#neededRequest({ hasRefused: false }), nowMs);
+  }
+
+  /** The use of the reserve at the last tick. Null below cluster version 7, and without compaction at the quota. */
+  reserveUse(): ReserveUse | null {
+    const { exists, startBytes, bytes } = this.#reserve;
+    if (!exists || this.#compaction === null) return null;
+    return { usedBytes: Math.ceil(Math.max(0, this.#usedBytes - startBytes)), sizeBytes: Math.floor(bytes) };
+  }
+
+  /** Refuses a write that would take another member, which is full and has a smaller quota, beyond its reserve. */
+  #protectSmallerMember(body: CommandBody, bytes: number): void {
+    const { store, memberId } = this.#driver;
+    const isOtherFull = store
+      .alarms()
+      .some(({ alarm, memberID }) => alarm === AlarmType.NOSPACE && memberID !== memberId && memberID !== 0n);
+    const level = isOtherFull && takesSpace(body) ? store.reserveLevelOf(body) : reserveLevels.none;
+    if (level === reserveLevels.none) return;
+    const limitBytes = this.#reserve.limitOfSmallerMember(level, this.#quotaBytes * roomAgainRatio);
+    if (this.#usedBytes + store.writtenBytes - this.#writtenBytes + bytes > limitBytes)
+      throw new StoreError('no-space');
   }
 
   #request(request: AlarmRequest | null, nowMs: MonotonicMs): void {
@@ -110,10 +142,14 @@ export class Alarms implements Feature {
       const figures = { usedBytes: this.#usedBytes, quotaBytes: this.#quotaBytes };
       if (isRaising) {
         const remedy = this.#compaction === null ? 'delete keys and compact' : 'delete keys';
+        const refused =
+          this.reserveUse() === null
+            ? 'writes that need space'
+            : 'locks, leaders and writes that do not grow the data go on in the reserve, but other writes';
         logger.warn(
           ...logged(
             figures,
-            advice`alarm NOSPACE: ${this.#usedBytes} bytes are in use and the quota is ${this.#quotaBytes}; writes are refused until you ${remedy}, or raise ${setting('quota-backend-bytes')}`,
+            advice`alarm NOSPACE: ${this.#usedBytes} bytes are in use and the quota is ${this.#quotaBytes}; ${refused} are refused until you ${remedy}, or raise ${setting('quota-backend-bytes')}`,
           ),
         );
         // Not awaited, because the alarm must be able to clear meanwhile. The measurement stops with the member's other

@@ -39,25 +39,12 @@ function fitsExactly(counters: StoreCounters, own: StoreCounters | undefined): b
   return describeCounters(counters) === describeCounters(own);
 }
 
-/**
- * Groups the members that have the same records. Those that cannot be compared are in no group.
- *
- * A member of an earlier release may have sent the checksum of only the tail of the slice. It is grouped with the
- * members that have that tail. If those members differ before the tail, its checksum cannot decide between them, and it
- * is in no group.
- */
+/** Groups the members that have the same records. Those that cannot be compared are in no group. */
 export function groupByChecksum(findings: readonly Finding[]): readonly (readonly MemberId[])[] {
-  const checksums = findings.map(({ checksum }) => checksum).filter((checksum) => checksum !== null);
   const groups = new Map<string, readonly MemberId[]>();
   for (const { id, checksum } of findings) {
     if (checksum === null) continue;
-    const { crc, records, tailCrc } = checksum;
-    const withThisTail = checksums.filter(
-      (other) => tailCrc === undefined && other.tailCrc === crc && other.records === records,
-    );
-    const [wholeCrc = crc, ...others] = new Set(withThisTail.map((other) => other.crc));
-    if (others.length > 0) continue;
-    const key = `${records} ${wholeCrc}`;
+    const key = `${checksum.records} ${checksum.crc}`;
     groups.set(key, [...(groups.get(key) ?? []), id]);
   }
   return [...groups.values()];

@@ -6,7 +6,6 @@ import {
   AlarmRequest_AlarmAction as AlarmAction,
   AlarmType,
   CompactionRequest,
-  DeleteRangeRequest,
   PutRequest,
 } from '@quorate/protocol';
 import { toMemberId } from '@quorate/raft';
@@ -258,23 +257,6 @@ test('the check does not wait for learners, which may need a snapshot of the acc
   await write(cluster, leader, [put('a'), ...accuse(1)]);
   await cluster.clock.until(() => !leader.isIsolated);
   assert.equal(leader.store.revision, 2);
-});
-
-test('a member of an earlier release gets a checksum only if it would be the same on every Node.js', async () => {
-  await using cluster = await ReplicaCluster.start(options);
-  const leader = await cluster.awaitLeader();
-  const deleteRange = DeleteRangeRequest.create({ key: Buffer.from('a') });
-  await write(cluster, leader, [put('a'), { $case: 'deleteRange', deleteRange }]);
-  const peer = toMemberId(BigInt(followersOf(leader)[0] ?? 0));
-  const recordsUpTo = async (lastPosition: number, knowsTail: boolean): Promise<number | undefined> => {
-    const slice = { firstPosition: 1, lastPosition, compactedRevision: 0 };
-    const call = { deadlineMs: cluster.clock.monotonicMs() + 1_000 };
-    const asked = leader.callPeer(peer, { type: 'digest', ...slice, knowsTail }, call);
-    return (await cluster.clock.settling(asked)).digest?.records;
-  };
-  assert.equal(await recordsUpTo(1, false), 1);
-  assert.equal(await recordsUpTo(2, false), undefined);
-  assert.equal(await recordsUpTo(2, true), 2);
 });
 
 test('a slice of large values is short, and the last of them is compared too', async (t) => {

@@ -1,5 +1,5 @@
 import { EngineError, thisMember } from '@quorate/kv';
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { messageOf } from '@quorate/protocol/realms';
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '@quorate/protocol';
 import { type Configuration, isQuorum, type MemberId, type MonotonicMs, votersOf } from '@quorate/raft';
 import type { Call } from '../call.ts';
@@ -268,9 +268,7 @@ export class CorruptionCheck implements Feature {
     // of what it has, which shows which members have the same records.
     const isFinal = counters !== undefined && counters.appliedIndex >= appliedIndex;
     const digest = lacksSlice() && !isFinal ? null : await this.#digestFor(request, call);
-    // A member of an earlier release expects one of the two checksums, and does not say which.
-    const isComparable = request.knowsTail || digest?.crc === digest?.tailCrc;
-    return { type: 'digest', digest: isComparable ? digest : null, counters };
+    return { type: 'digest', digest, counters };
   }
 
   /** This member's checksum of what it has of a slice. Null if its compacted revision differs from the slice's. */

@@ -1,15 +1,11 @@
 import type { DigestRange, RecordDigest, SlicedRead, Store } from '@quorate/kv';
 import type { Call } from '../call.ts';
-import type { Clock } from '../ports.ts';
-import { ReadTurns } from '../reads/read-turns.ts';
+import type { ReadTurns } from '../reads/read-turns.ts';
 
-export type DigestParts = { readonly store: Pick<Store, 'openDigest'> } & (
-  | { readonly readTurns: Pick<ReadTurns, 'run'> }
-  | {
-      /** @deprecated Give `readTurns`. */
-      readonly clock: Clock;
-    }
-);
+export type DigestParts = {
+  readonly store: Pick<Store, 'openDigest'>;
+  readonly readTurns: Pick<ReadTurns, 'run'>;
+};
 
 /** About a millisecond of work. */
 const sliceRecords = 128;
@@ -27,8 +23,7 @@ export async function digestRecords(
   maxRecords: number,
   call: Call,
 ): Promise<RecordDigest> {
-  const readTurns = 'readTurns' in parts ? parts.readTurns : new ReadTurns(parts.clock);
-  return readTurns.run(digestInSlices(parts.store, range, maxRecords), call);
+  return parts.readTurns.run(digestInSlices(parts.store, range, maxRecords), call);
 }
 
 /** Like `digestRecords`, but as a `SlicedRead`. It also stops soon after it has read `maxBytes`. */

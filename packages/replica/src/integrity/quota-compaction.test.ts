@@ -1,12 +1,23 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { describe, test } from 'node:test';
 import { setImmediate as immediate } from 'node:timers/promises';
 import type { CommandBody } from '@quorate/kv';
-import { DeleteRangeRequest, PutRequest, RangeRequest } from '@quorate/protocol';
+import {
+  AlarmRequest,
+  AlarmRequest_AlarmAction as AlarmAction,
+  DeleteRangeRequest,
+  PutManyRequest,
+  PutRequest,
+  QuotaChange,
+  RangeRequest,
+  TxnRequest,
+} from '@quorate/protocol';
 import type { ReplicaLimits } from '../options/replica-options.ts';
 import type { Replica } from '../replica.ts';
 import { ada, requireLogins, root } from '../testing/logins.ts';
 import { ReplicaCluster, type ReplicaClusterOptions } from '../testing/replica-cluster.ts';
+import { QuotaMeter } from './quota-meter.ts';
+import { Reserve } from './reserve.ts';
 
 const quotaBytes = 50_000;
 const limits = {
@@ -329,3 +340,146 @@ for (const compactsAtQuota of [true, false]) {
     if (compactsAtQuota) await world.assertRoom();
   });
 }
+
+describe('the reserve', () => {
+  const marked = (key: string, reserveLevel: number): CommandBody => {
+    const success = [{ request: { $case: 'requestPut', requestPut: put(key, 100).put } }];
+    return { $case: 'txn', txn: TxnRequest.create({ success, reserveLevel }) };
+  };
+
+  /** Writes new keys until the member refuses one, and returns the part of the reserve that its engine then uses. */
+  async function exhaust(world: World, member: Replica, level: number): Promise<number> {
+    for (let number = 0; ; number++) {
+      const outcome = await world.execute(member, marked(`level ${level} ${number}`, level));
+      await world.cluster.clock.advance(10);
+      if (outcome === 'no-space') return (member.store.sizeInUseBytes - quotaBytes) / (quotaBytes / 16);
+      assert.ok(outcome === 'done' && number < 100, `write ${number}: ${outcome}`);
+    }
+  }
+
+  test('is half for one level and whole for the other, and deletions work when it is used up', async () => {
+    await using world = await World.start();
+    await world.fill(insert);
+    const half = await exhaust(world, world.follower, 1);
+    assert.ok(half > 0.4 && half <= 0.5, `${half} of the reserve is in use`);
+    const whole = await exhaust(world, world.leader, 2);
+    assert.ok(whole > 0.9 && whole <= 1, `${whole} of the reserve is in use`);
+    assert.equal(await world.execute(world.leader, deletion('live 1', 'live 3')), 'done');
+    await world.cluster.clock.until(() => world.leader.store.alarms().length === 0, 10_000);
+  });
+
+  test('takes overwrites without end, because their history is compacted', async () => {
+    await using world = await World.start();
+    await world.fill(insert);
+    await world.repeat(world.follower, 200, () => {
+      for (const { store } of world.members) assert.ok(store.sizeInUseBytes <= (quotaBytes * 17) / 16);
+      return put('live 0', 900);
+    });
+  });
+
+  test('does not begin anew when the alarm is disarmed', async () => {
+    await using world = await World.start({ members: 1 });
+    const { leader, cluster } = world;
+    await world.fill(insert);
+    await exhaust(world, leader, 1);
+    const alarm = AlarmRequest.create({ ...leader.store.alarms()[0], action: AlarmAction.DEACTIVATE });
+    assert.equal(await world.execute(leader, { $case: 'alarm', alarm }), 'done');
+    await cluster.clock.advance(100);
+    assert.equal(await world.execute(leader, put('new')), 'no-space');
+    await cluster.clock.until(() => leader.store.alarms().length > 0);
+    await cluster.clock.advance(100);
+    assert.equal(await world.execute(leader, marked('another job', 1)), 'no-space');
+  });
+
+  test('costs no history when a member starts with a quota far below the live data', async () => {
+    await using world = await World.start({ limits: { spaceQuotaBytes: 100 * quotaBytes } });
+    await world.repeat(world.leader, 150, insert);
+    await world.repeat(world.leader, 20, overwrite);
+    const { compactedRevision } = world.leader.store;
+    await world.restart(world.follower, { spaceQuotaBytes: quotaBytes });
+    await world.cluster.clock.until(() => world.leader.store.alarms().length > 0, 10_000);
+    await world.cluster.clock.advance(2000);
+    assert.equal(world.leader.store.compactedRevision, compactedRevision);
+  });
+
+  test('of a member with a smaller quota is respected by the others', async () => {
+    await using world = await World.start({ limits: { spaceQuotaBytes: 100 * quotaBytes } });
+    await world.restart(world.follower, { spaceQuotaBytes: quotaBytes });
+    await world.fill(insert);
+    const used = await exhaust(world, world.leader, 2);
+    // The puts that passed the quota before the alarm took a third of the reserve each.
+    assert.ok(used > 0.9 && used < 1.7, `${used} of the reserve is in use`);
+  });
+
+  test('is not for the new keys in batches that arrive before the alarm', async () => {
+    await using world = await World.start({ members: 1 });
+    const { leader, cluster } = world;
+    await world.repeat(leader, 49, insert);
+    const { id: session } = await cluster.clock.finish(leader.sessions.open(0, { deadlineMs: Infinity }));
+    const putMany = PutManyRequest.create({
+      ...{ session, firstIncomplete: 1, sequences: [1, 2], nonces: [1, 1] },
+      keys: [Buffer.from('live 0'), Buffer.from('new')],
+      values: [new Uint8Array(0), new Uint8Array(1000)],
+    });
+    const writeBatch = {
+      writes: [put('batched', 2000), put('live 1', 0)].map((operation) => ({ operation })),
+    };
+    const answers = await cluster.clock.finish(
+      Promise.all([
+        world.propose(leader, { $case: 'putMany', putMany }),
+        world.propose(leader, { $case: 'writeBatch', writeBatch }),
+      ]),
+    );
+    assert.deepEqual(
+      answers.flatMap(({ outcomes }) => outcomes.map((each) => each.code ?? each.error?.code ?? 'done')),
+      ['done', 'no-space', 'no-space', 'done'],
+    );
+  });
+
+  test('begins above the writes that three members have admitted together, and a restart adds none for workers', async () => {
+    await using world = await World.start();
+    const { cluster } = world;
+    await world.repeat(world.leader, 30, insert);
+    const burst = world.members.map((member, number) =>
+      world.propose(member, put(`burst ${number}`, 15_000)),
+    );
+    await cluster.clock.finish(Promise.all(burst));
+    const start = (world.leader.store.sizeInUseBytes - quotaBytes) / (quotaBytes / 16);
+    assert.ok(start > 5, 'the burst has passed the whole reserve');
+    assert.equal(await world.execute(world.leader, marked('lock', 2)), 'done');
+    const half = (await exhaust(world, world.leader, 1)) - start;
+    assert.ok(half > 0.4 && half <= 0.5, `${half} of the reserve is in use`);
+    const { store } = world.leader;
+    const restarted = new Reserve(store, new QuotaMeter(store, quotaBytes), quotaBytes);
+    assert.ok(restarted.limitOf(1) <= store.sizeInUseBytes);
+    assert.ok(restarted.limitOf(2) > store.sizeInUseBytes + quotaBytes / 33);
+  });
+
+  test('does not exist without compaction at the quota, but the space below the quota does', async () => {
+    await using world = await World.start({ limits: { compactsAtQuota: false } });
+    await world.fill((number) => put(`live ${number}`, 3000));
+    assert.equal(await world.execute(world.leader, marked('lock', 2)), 'done');
+    assert.ok((await exhaust(world, world.leader, 2)) <= 0);
+  });
+
+  test('opens when the version of a full cluster is raised to 7', async () => {
+    let max = 6;
+    await using world = await World.start({ versionPolicy: () => ({ max, isHeld: true }) });
+    await world.fill(insert);
+    max = 7;
+    for (const member of world.members) await world.restart(member, {});
+    const leader = await world.cluster.awaitLeader();
+    assert.equal(await world.execute(leader, put('live 0', 1)), 'no-space');
+    await world.cluster.clock.finish(leader.clusterVersion.raise({ deadlineMs: Infinity }));
+    assert.equal(await world.execute(leader, put('live 0', 1), marked('lock', 2)), 'done');
+    assert.equal(await world.execute(leader, put('new', 1)), 'no-space');
+  });
+});
+
+test('a quota does not overtake held writes', async () => {
+  await using world = await World.start({ members: 1 });
+  await world.repeat(world.leader, 35, overwrite);
+  const quotaChange = QuotaChange.create({ prefix: Buffer.from('large'), maxKeys: 0 });
+  const bodies = [put('large', 20_000), { $case: 'quotaChange', quotaChange }];
+  assert.equal(await world.execute(world.leader, ...bodies), 'done');
+});

@@ -1,11 +1,11 @@
-import { type CommandBody, StoreError, takesSpace, thisMember } from '@quorate/kv';
-import type { HistoryMeter } from '@quorate/kv/internal';
-import { AlarmType, CompactionRequest } from '@quorate/protocol';
+import { type CommandBody, type HistoryMeter, StoreError, takesSpace, thisMember } from '@quorate/kv';
+import { AlarmType, CompactionRequest, reserveLevels } from '@quorate/protocol';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
 import type { Timer } from '../ports.ts';
 import { QuotaMeter } from './quota-meter.ts';
+import { Reserve } from './reserve.ts';
 
 /**
  * The leader compacts when it uses this part of its quota. Followers wait longer, so that usually only one member
@@ -50,11 +50,13 @@ const pauseMs = 100;
  * compaction of the oldest part. Each member does this for its own engine and quota, so a new leader needs no handover.
  *
  * A write that does not fit is held until there is room. It is refused only if no compaction can make room for it.
+ * A write that may use the reserve fits up to its part of the reserve, which lies above the quota.
  */
 export class QuotaCompaction implements Feature {
   /** Set while this member's alarm NOSPACE is proposed. A write behind it in the log would fail, so it is held. */
   expectsAlarm = false;
   readonly meter: QuotaMeter;
+  readonly reserve: Reserve;
   readonly #driver: Driver;
   readonly #quotaBytes: number;
   /** The engine's size costs a query, so it is measured only now and then. This was the state at that time. */
@@ -77,6 +79,7 @@ export class QuotaCompaction implements Feature {
     this.#driver = driver;
     this.#quotaBytes = driver.options.limits.spaceQuotaBytes;
     this.meter = new QuotaMeter(driver.store, this.#quotaBytes);
+    this.reserve = new Reserve(driver.store, this.meter, this.#quotaBytes);
     this.#lastPosition = driver.store.nextPosition;
     this.#measureEngine();
   }
@@ -90,9 +93,9 @@ export class QuotaCompaction implements Feature {
 
   holds(body: CommandBody, bytes: number): boolean {
     const { writes } = this.#driver;
-    if (mayTakeSpace(body)) return writes.hasHeld || !this.#fits(bytes);
-    // A deletion needs no room, but it must not overtake a put.
-    return writes.hasHeld && (body.$case === 'deleteRange' || body.$case === 'txn');
+    if (mayTakeSpace(body)) return writes.hasHeld || !this.#fits(body, bytes);
+    // These need no room, but they must not overtake a put.
+    return writes.hasHeld && (body.$case === 'deleteRange' || body.$case === 'txn' || changesLimits(body));
   }
 
   ticked(nowMs: MonotonicMs): void {
@@ -157,15 +160,34 @@ export class QuotaCompaction implements Feature {
     this.#measured = { usedBytes: this.meter.measure(), writtenBytes, removedRevision };
   }
 
-  #fits(bytes: number): boolean {
+  #fits(body: CommandBody, bytes: number): boolean {
     const neededBytes = this.#usedBytes + this.#driver.writes.releasedBytes + bytes;
-    return neededBytes <= this.#quotaBytes && !this.#hasAlarm && !this.expectsAlarm;
+    if (neededBytes <= this.#quotaBytes && !this.#hasAlarm && !this.expectsAlarm) return true;
+    // Only under an alarm does the state machine refuse those puts of a batch that must stay out of the reserve.
+    if (body.$case === 'putMany' && !this.reserve.isProtected) return false;
+    const level = this.#driver.store.reserveLevelOf(body);
+    return level !== reserveLevels.none && neededBytes <= this.reserve.limitOf(level);
+  }
+
+  /**
+   * Whether a write that does not fit must wait for the alarm that is due. The alarm may move the reserve. And before
+   * the alarm, the state machine would execute all writes of a batch, which could use up the reserve.
+   */
+  #awaitsAlarm(body: CommandBody): boolean {
+    if (!this.#isFull || !this.reserve.exists || this.reserve.isProtected) return false;
+    return body.$case === 'writeBatch' || this.#driver.store.reserveLevelOf(body) !== reserveLevels.none;
+  }
+
+  /** Whether the history takes so much of the reserve that it must go, although that cannot end the alarm. */
+  #fillsReserve(history: HistoryMeter): boolean {
+    const { isProtected, bytes, startBytes } = this.reserve;
+    return isProtected && this.#usedBytes > startBytes + bytes / 4 && history.bytes >= bytes / 8;
   }
 
   /** Sets a goal if the index holds too many replaced versions. Small values reach that limit before the quota. */
   #checkIndex(): void {
     const { store, core, options } = this.#driver;
-    const { historyMaxVersions = Infinity } = options.limits;
+    const { historyMaxVersions } = options.limits;
     const maxVersions =
       historyMaxVersions * (core.role === 'leader' ? 1 : followerStartRatio / leaderStartRatio);
     if (this.#hasGoal || store.nextPosition <= maxVersions) return;
@@ -215,7 +237,8 @@ export class QuotaCompaction implements Feature {
       if (!isKnown && !isBlocked) return;
       // Keep the newer half of the history for watchers that are a little behind. Only an alarm justifies compacting it
       // all.
-      const freedBytes = Math.min(wantedBytes, this.#hasAlarm ? history.bytes : history.bytes / 2);
+      const endsAlarm = this.#hasAlarm && this.#mayEndAlarm(history, this.#usedBytes);
+      const freedBytes = Math.min(wantedBytes, endsAlarm ? history.bytes : history.bytes / 2);
       const reason = `to stay within the quota: ${this.#usedBytes} of ${this.#quotaBytes} bytes were in use`;
       this.#goal = { revision: history.revisionThatFrees(freedBytes), reason };
       this.#step(history, stepBytes);
@@ -239,6 +262,7 @@ export class QuotaCompaction implements Feature {
    */
   #isWorthCompacting(history: HistoryMeter, neededBytes: number): boolean {
     const { bytes } = history;
+    if (this.#fillsReserve(history)) return true;
     if (this.#hasAlarm) return bytes > 0 && this.#mayEndAlarm(history, this.#usedBytes);
     const freeBytes = this.#quotaBytes - neededBytes;
     return (
@@ -257,9 +281,12 @@ export class QuotaCompaction implements Feature {
   #releaseWrites(history: HistoryMeter | null): number {
     const { writes } = this.#driver;
     for (const held of writes.held()) {
-      if (!mayTakeSpace(held.body) || this.#fits(held.bytes)) {
+      if (!mayTakeSpace(held.body) || this.#fits(held.body, held.bytes)) {
         writes.release(held);
       } else if (history === null || !this.#isHopeless(history, held.bytes)) {
+        return held.bytes;
+      } else if (this.#awaitsAlarm(held.body)) {
+        this.#hasRefused = true;
         return held.bytes;
       } else if (held.body.$case === 'writeBatch') {
         writes.release(held); // It may have deletions, so the state machine decides about each of its writes.
@@ -313,6 +340,10 @@ export class QuotaCompaction implements Feature {
         },
       );
   }
+}
+
+function changesLimits(body: CommandBody): boolean {
+  return body.$case === 'quotaChange' && !body.quotaChange.onlyCounts;
 }
 
 function mayTakeSpace(body: CommandBody): boolean {

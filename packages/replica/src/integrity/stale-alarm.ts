@@ -1,10 +1,8 @@
-import { thisMember } from '@quorate/kv';
-import { hasStaleReport, standingStaleReports, versionOfKind } from '@quorate/kv/internal';
+import { hasStaleReport, standingStaleReports, thisMember, versionOfKind } from '@quorate/kv';
 import type { StaleReport } from '@quorate/protocol';
-import { staleMessage } from '@quorate/protocol/internal/findings';
+import { staleMessage } from '@quorate/text/findings';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
-import { defaultVersionPolicy } from '../options/version-policy.ts';
 import { ReplicaError } from '../replica-error.ts';
 
 /** The most waiting reports: enough for one per member and some for backups. The first already stops the cluster. */
@@ -26,17 +24,7 @@ export class StaleAlarm implements Feature {
     this.#driver = driver;
   }
 
-  /** Whether the cluster version has this alarm, or will be raised for it unless another member prevents the raise. */
-  get isAvailable(): boolean {
-    const { max, isHeld } = this.#driver.options.versionPolicy ?? defaultVersionPolicy;
-    return this.#hasVersion || (max >= versionOfKind.reportStale && !isHeld);
-  }
-
-  /** Whether a report waits for a higher cluster version. Old copies of data directories may predate the raise. */
-  get awaitsRaise(): boolean {
-    return this.#waiting.size > 0 && !this.#hasVersion;
-  }
-
+  /** Whether the cluster version has this alarm. Old copies of data directories may predate the raise. */
   get #hasVersion(): boolean {
     return this.#driver.store.versions.formatVersion >= versionOfKind.reportStale;
   }
@@ -45,13 +33,10 @@ export class StaleAlarm implements Feature {
    * Raises the alarm as soon as the cluster can, unless the cluster has already had a report with this id. Idempotent.
    */
   report(report: StaleReport): void {
-    const { store, logger } = this.#driver;
-    const { id, description } = report;
+    const { store } = this.#driver;
+    const { id } = report;
     if (this.#waiting.size >= waitingMax || this.#waiting.has(id) || hasStaleReport(store, id)) return;
     this.#waiting.set(id, report);
-    if (this.#hasVersion) return;
-    const message = `the cluster will stop serving when its version is raised to ${versionOfKind.reportStale}, because ${description}`;
-    logger.error({ standing: `stale ${id}` }, message);
   }
 
   ticked(): void {

@@ -1,5 +1,4 @@
-import type { Lease } from '@quorate/kv';
-import type { EmptiedLease } from '@quorate/kv/internal';
+import type { EmptiedLease, Lease } from '@quorate/kv';
 import { ReplicaError } from '../replica-error.ts';
 import type { LeaseWallClock } from '../time/clock-policies.ts';
 

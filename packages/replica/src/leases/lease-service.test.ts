@@ -383,3 +383,30 @@ for (const roundTripMs of [60, 240]) {
     assert.equal(leader.status().term, term);
   });
 }
+
+describe('a duplicate of the write that has granted a lease', () => {
+  async function inSession(cluster: ReplicaCluster, leader: Replica): Promise<Call> {
+    const { id: session } = await cluster.clock.finish(leader.sessions.open(0, call(cluster)));
+    return { deadlineMs: Infinity, session: { session, sequence: 1, firstIncomplete: 1, nonce: 7 } };
+  }
+
+  const request = PutRequest.create({ key: keyBytes });
+  const writes = {
+    grant: async ({ leases }: Replica, retried: Call) => (await leases.grant(id, 10, retried)).ID,
+    put: async ({ leases }: Replica, retried: Call) => (await leases.putWithTtl(request, 10, retried)).lease,
+  };
+  for (const [name, write] of Object.entries(writes)) {
+    test(`does not restart the TTL: a ${name}`, async () => {
+      await using cluster = await ReplicaCluster.start({
+        members: 3,
+      });
+      const leader = await cluster.awaitLeader();
+      await cluster.clock.finish(leader.clusterVersion.raise(call(cluster)));
+      const retried = await inSession(cluster, leader);
+      const lease = await cluster.clock.finish(write(leader, retried));
+      await cluster.clock.advance(4_000);
+      assert.equal(await cluster.clock.finish(write(followerOf(cluster, leader), retried)), lease);
+      assertBetween(await endOf(cluster, leader, lease), 5_800, 6_400);
+    });
+  }
+});

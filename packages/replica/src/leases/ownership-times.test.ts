@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { toBytes } from '@quorate/kv';
-import { PutRequest } from '@quorate/protocol';
-import { ownershipLeaseId } from '@quorate/protocol/internal';
+import { ownershipLeaseId, PutRequest } from '@quorate/protocol';
 import { toMemberId } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
 import type { Call } from '../call.ts';

@@ -1,8 +1,7 @@
 import type { Lease } from '@quorate/kv';
-import { isOwnershipLease } from '@quorate/protocol/internal';
-import type { Term } from '@quorate/raft';
-import { lastTerm } from '@quorate/raft/internal';
-import { toStorageError } from '@quorate/storage/internal';
+import { isOwnershipLease } from '@quorate/protocol';
+import { lastTerm, type Term } from '@quorate/raft';
+import { toStorageError } from '@quorate/storage';
 import type { Driver } from '../driver/driver.ts';
 import type { AppliedBatch, Feature } from '../driver/feature.ts';
 import type { MachineTime, RenewalFile } from '../options/renewal-file.ts';

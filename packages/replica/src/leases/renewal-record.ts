@@ -1,4 +1,4 @@
-import { crc32 } from '@quorate/storage/internal';
+import { crc32 } from '@quorate/storage';
 import type { MachineTime } from '../options/renewal-file.ts';
 
 /** Says that the leader of `term` has promised the lease no more than `remainingMs` from the moment `at`. */

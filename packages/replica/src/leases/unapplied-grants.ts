@@ -1,5 +1,5 @@
 import { decodeCommand, type Store } from '@quorate/kv';
-import { tellEffects } from '@quorate/protocol/internal';
+import { tellEffects } from '@quorate/protocol';
 import type { Entry } from '@quorate/raft';
 
 /**

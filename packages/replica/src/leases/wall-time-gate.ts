@@ -1,6 +1,5 @@
-import type { CommandBody } from '@quorate/kv';
-import { wallClockLeasesVersion, givesTtl, needsWallTime } from '@quorate/kv/internal';
-import { needsOf } from '@quorate/protocol/internal';
+import { type CommandBody, givesTtl, needsWallTime, wallClockLeasesVersion } from '@quorate/kv';
+import { needsOf } from '@quorate/protocol';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
@@ -46,6 +45,7 @@ export class WallTimeGate implements Feature {
   /** Falls back to this host's wall clock if the clocks could not be compared. The leader corrects a wrong time. */
   wallTimeOf(body: CommandBody): number | undefined {
     const { store, clock } = this.#driver;
+    // The time is added after `ClusterVersion` has checked the command, so its version is checked here.
     if (!needsWallTime(body, store) || store.versions.clusterVersion < wallClockLeasesVersion)
       return undefined;
     // A command that sets no end only judges whether an emptied lease has expired, and no key may end early.

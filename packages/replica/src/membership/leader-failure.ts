@@ -25,7 +25,6 @@ export function leaderFailure(error: PeerCallError): ReplicaError {
     // `not-connected` can occur just after a start: this member may learn who leads before it has a connection to that
     // leader.
     case 'not-connected':
-    case 'unreachable':
       return new ReplicaError('not-leader', error.message);
     case 'lost':
     case 'timed-out':

@@ -46,10 +46,9 @@ export class Leadership implements Feature {
           return;
         }
       } catch (error) {
-        const isOlder = error instanceof PeerCallError && error.refusal?.code === 'unsupported-request';
         const failure = error instanceof PeerCallError ? leaderFailure(error) : error;
         const isElsewhere = failure instanceof ReplicaError && failure.code === 'not-leader';
-        if (isOlder || !isElsewhere) throw failure;
+        if (!isElsewhere) throw failure;
       }
       await this.#pauses.pause(options.tickMs, call);
     }

@@ -1,14 +1,14 @@
-import { sameUrl } from '@quorate/protocol/internal';
-import type {
-  Configuration,
-  LoggedConfiguration,
-  LogIndex,
-  MemberId,
-  MonotonicMs,
-  RaftStatus,
-  Term,
+import { sameUrl } from '@quorate/text';
+import {
+  type Configuration,
+  isJoint,
+  type LoggedConfiguration,
+  type LogIndex,
+  type MemberId,
+  type MonotonicMs,
+  type RaftStatus,
+  type Term,
 } from '@quorate/raft';
-import { isJoint } from '@quorate/raft';
 import { ReplicaError } from '../replica-error.ts';
 import type { Call, CancelSignal } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';

@@ -1,4 +1,4 @@
-import { sameUrl } from '@quorate/protocol/internal';
+import { sameUrl } from '@quorate/text';
 import type { Configuration, MemberAddress, MemberId } from '@quorate/raft';
 import { ReplicaError } from '../replica-error.ts';
 import type { MembershipChange, MembershipLimits } from '../peers/membership-change.ts';
@@ -137,9 +137,9 @@ function addMember(
       `a cluster has at most ${limits.votersMax} voters: remove one first, or add a learner`,
     );
   }
-  // A cluster may already have more learners than the limit allows. In release 0.4.0 and earlier, an interrupted member
-  // removal could leave extra learners behind. So allow as many learners as there were before this change. Otherwise
-  // even a request that removes one learner and adds its replacement would be refused.
+  // A cluster may already have more learners than the limit allows. Data that began in format 5 or lower can have some
+  // from an interrupted removal. So allow as many learners as there were before this change. Otherwise even a request
+  // that removes one learner and adds its replacement would be refused.
   const before =
     configuration.learners.length - configuration.addresses.filter((one) => one.becomesVoter === true).length;
   if (!becomesVoter && draft.learners.size - waiting >= Math.max(limits.learnersMax, before)) {

@@ -1,4 +1,4 @@
-import { advice } from '@quorate/protocol/internal';
+import { advice } from '@quorate/text';
 import {
   formatMemberId,
   type LoggedConfiguration,
@@ -18,7 +18,6 @@ import { Pauses } from '../pauses.ts';
 import {
   defaultMembershipLimits,
   type MembershipChange,
-  type MembershipLimits,
   type MembershipOutcome,
 } from '../peers/membership-change.ts';
 import { PeerCallError } from '../peers/peer-call.ts';
@@ -50,7 +49,6 @@ export class Membership implements Feature {
     }),
   };
   readonly #driver: Driver;
-  readonly #limits: MembershipLimits;
   /** The log index of the configuration with which this member joined its cluster. 0 if it is an initial member. */
   readonly #joinedAt: LogIndex;
   /** The other members in the configuration at `#joinedAt`. Empty if they are not known. */
@@ -69,9 +67,8 @@ export class Membership implements Feature {
   #settled: LoggedConfiguration | null = null;
 
   constructor(driver: Driver) {
-    const { membership, joinedAt, joinedPeers } = driver.options;
+    const { joinedAt, joinedPeers } = driver.options;
     this.#driver = driver;
-    this.#limits = membership ?? defaultMembershipLimits;
     this.#joinedAt = joinedAt ?? noIndex;
     this.#joinedPeers = joinedPeers ?? [];
     this.#changes = new MembershipChanges(driver.nextProposalId(), driver.options.tickMs);
@@ -214,7 +211,7 @@ export class Membership implements Feature {
    */
   refused(message: Message): void {
     const { core, options } = this.#driver;
-    const isNew = options.data?.directory.identity.unpublished === true;
+    const isNew = options.data.directory.identity.unpublished === true;
     const isMissed = message.type === 'heartbeat-request' && message.commit > core.status().lastIndex;
     if (isNew && isMissed) this.knownBefore();
   }
@@ -311,7 +308,7 @@ export class Membership implements Feature {
       configurations: core.configurations,
       termAt: (index) => core.termAt(index),
       ask: async (id) => this.#answersNow(id),
-      limits: this.#limits,
+      limits: defaultMembershipLimits,
       isActive: (id) => this.#isActive(id),
       isStarted: (id) => this.#isActive(id) || store.memberAttributes().has(id),
       isInSync: (id) => {

@@ -1,4 +1,4 @@
-import { advice } from '@quorate/protocol/internal';
+import { advice } from '@quorate/text';
 import { formatMemberId, type MemberId } from '@quorate/raft';
 import { ReplicaError } from '../replica-error.ts';
 

@@ -6,6 +6,7 @@ import {
   DeleteRangeRequest,
   type DurableWrite,
   PutRequest,
+  QuotaChange,
   RangeRequest,
 } from '@quorate/protocol';
 import { toMemberId } from '@quorate/raft';
@@ -329,5 +330,57 @@ describe('a write that is durable after one round trip', () => {
     assert.equal(leader.fastWrites.isOffered, false);
     const { acknowledged } = await cluster.clock.finish(leader.fastWrites.record([toMemberId(1n)], []));
     assert.deepEqual(acknowledged, []);
+  });
+});
+
+describe('under a quota', () => {
+  const quotaChange = QuotaChange.create({ prefix: Buffer.from('a/'), maxKeys: 0 });
+  const setQuota = (world: World, leader: Replica) =>
+    leader.propose({ $case: 'quotaChange', quotaChange }, world.call());
+
+  async function start(): Promise<[World, Replica]> {
+    const world = await World.start();
+    const leader = await world.cluster.awaitLeader();
+    await world.finish(leader.clusterVersion.raise(world.call()));
+    await world.cluster.clock.advance(200);
+    return [world, leader];
+  }
+
+  test('no member records a put, but an acknowledged put precedes a new quota', async () => {
+    const [started, leader] = await start();
+    await using world = started;
+    const { cluster } = world;
+    const recording = await cluster.clock.settling(leader.fastWrites.record(voters, [world.write(1, 'a/1')]));
+    assert.deepEqual([recording.acknowledged, leader.store.revision], [[1], 1]);
+    await world.finish(setQuota(world, leader));
+    assert.equal(await world.read(leader, 'a/1'), '1');
+    await cluster.clock.advance(200);
+    for (const number of [1, 2, 3])
+      assert.deepEqual(
+        await world.record(cluster.member(number), world.write(2, 'a/2'), world.write(3, 'b')),
+        [3],
+      );
+  });
+
+  test('a leader records nothing while its log has a quota that it has not applied', async () => {
+    const [started, leader] = await start();
+    await using world = started;
+    world.cluster.delayMs = 20;
+    const setting = setQuota(world, leader);
+    await world.cluster.clock.advance(5);
+    assert.equal(leader.store.quotas.size, 0);
+    assert.deepEqual(await world.record(leader, world.write(1, 'a/1')), []);
+    await world.finish(setting);
+  });
+
+  test('a late copy of a refused put is not acknowledged', async () => {
+    const [started, leader] = await start();
+    await using world = started;
+    await world.finish(setQuota(world, leader));
+    const late = world.write(1, 'a/1');
+    const { operation, session } = late.write;
+    const ordinary = leader.propose(operation, { ...world.call(), session });
+    assert.equal(await world.cluster.clock.outcome(ordinary), 'quota-exceeded');
+    assert.deepEqual(await world.record(leader, late), []);
   });
 });

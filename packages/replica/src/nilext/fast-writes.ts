@@ -1,5 +1,4 @@
-import { encodeCommand, sessionWritesOf, isAuthChange, StoreError } from '@quorate/kv';
-import { versionOfKind } from '@quorate/kv/internal';
+import { encodeCommand, mayRestrictWrites, sessionWritesOf, StoreError } from '@quorate/kv';
 import type { DurableWrite } from '@quorate/protocol';
 import { type Input, type LogIndex, type MemberId, type Output, type Term, toTerm } from '@quorate/raft';
 import type { Call } from '../call.ts';
@@ -14,7 +13,7 @@ import type { DurabilityLog } from './durability-log.ts';
 import { firstOf, type HeldWrite, HeldWrites, keyOf, type Settlement, sizeOf } from './held-writes.ts';
 import { LogCollection } from './log-collection.ts';
 import { NilextMode } from './nilext-mode.ts';
-import { compareOperations, recoverOperations } from './recover-operations.ts';
+import { compareOperations, identified, recoverOperations } from './recover-operations.ts';
 
 /** A leader orders the writes that it holds after this delay, or when it holds this many. */
 const orderingDelayMs = 5;
@@ -89,8 +88,8 @@ export class FastWrites implements Feature {
   #unordered: HeldWrite[] = [];
   #mustOrder = false;
   #orderingTimer: Timer | null = null;
-  /** The last appended entry that changes users, roles or permissions. 0 if there was none since the start. */
-  #authChangeIndex = 0;
+  /** The last appended entry that changes users, roles, permissions or quotas. 0 if there was none since the start. */
+  #restrictionIndex = 0;
   readonly #waitingReads = new Set<WaitingRead>();
   /** The forwarded reads that are waiting, with the writes that each waits for. */
   readonly #forwardedReads = new Map<Input, Settlement>();
@@ -129,7 +128,7 @@ export class FastWrites implements Feature {
     const { term } = core;
     const nothing = { term, leads: false, acknowledged: [], mayHaveOthers: false };
     if (!this.isOffered || this.#driver.corruptionGate.isUncertain) return nothing;
-    if (this.#log === null || !this.#isNormal || !this.#areVoters(voters) || this.#isTooNew) return nothing;
+    if (this.#log === null || !this.#isNormal || !this.#areVoters(voters)) return nothing;
     const acknowledged: number[] = [];
     const durable: Promise<void>[] = [];
     const added: DurableWrite[] = [];
@@ -139,7 +138,8 @@ export class FastWrites implements Feature {
       if (stamp === undefined) continue;
       const held = this.#held.get(stamp);
       if (store.sessions.isFinished(stamp.session, stamp.sequence)) {
-        acknowledged.push(stamp.sequence);
+        // The client takes an acknowledgement for success. It learns of a refusal when it sends an ordinary write.
+        if (!store.sessions.isRefused(stamp.session, stamp.sequence)) acknowledged.push(stamp.sequence);
       } else if (held !== undefined) {
         if (held.stamp.nonce !== stamp.nonce) continue;
         durable.push(held.durable);
@@ -197,7 +197,7 @@ export class FastWrites implements Feature {
   stepped(input: Input, { events, persist }: Output): void {
     if (this.#mode.isWanted) {
       for (const entry of persist?.entries ?? []) {
-        if (entry.kind === 'command' && isAuthChange(entry.data)) this.#authChangeIndex = entry.index;
+        if (entry.kind === 'command' && mayRestrictWrites(entry.data)) this.#restrictionIndex = entry.index;
       }
     }
     if (input.type === 'snapshot-installed') this.#removeSettled();
@@ -295,17 +295,19 @@ export class FastWrites implements Feature {
     // An acknowledged write can no longer wait for space. Refuse it, so that it can wait as an ordinary write.
     const operation = write.write?.operation;
     if (operation !== undefined && this.#driver.isHeld(operation, this.#held.bytes + bytes)) return false;
+    // Only the state machine knows whether a put fits a quota.
+    if (operation?.$case === 'put' && store.quotas.covers(operation.put.key)) return false;
     return this.#held.accepts(key, write.timestamp, bytes, clock.wallMs() * 1000);
   }
 
   /**
    * Whether a write is valid and admitted, and its user may make it. The permissions are checked again when it is applied,
    * because a member that is behind may be wrong. The leader must be right, since no write is complete without it. So it
-   * accepts none while an entry of its log may change the permissions.
+   * accepts none while an entry of its log may change the permissions or the quotas.
    */
   #isAllowed({ write }: DurableWrite, bytes: number): boolean {
     const { store } = this.#driver;
-    if (write?.operation === undefined || this.#authChangeIndex > store.appliedIndex) return false;
+    if (write?.operation === undefined || this.#restrictionIndex > store.appliedIndex) return false;
     try {
       store.validate(write.operation, write.author);
       this.#driver.admit(write.operation, bytes);
@@ -377,11 +379,6 @@ export class FastWrites implements Feature {
     );
     if (!this.#append(recovered.map(({ write }) => write))) return;
     this.#recoveryIndex = this.#driver.core.status().lastIndex;
-    // Below version 2 nothing was appended, so the last entry may be applied already.
-    if (this.#driver.store.appliedIndex >= this.#recoveryIndex) {
-      this.#isRecovered = true;
-      this.#driver.wake();
-    }
     const identities = new Set(recovered.map(({ session, sequence }) => `${session}/${sequence}`));
     this.#unordered = own.filter(({ stamp }) => !identities.has(`${stamp.session}/${stamp.sequence}`));
   }
@@ -395,13 +392,7 @@ export class FastWrites implements Feature {
     return true;
   }
 
-  /** Whether the cluster may have members that cannot execute these writes. Then no member has taken any. */
-  get #isTooNew(): boolean {
-    return this.#driver.store.versions.clusterVersion < versionOfKind.writeBatch;
-  }
-
   #append(writes: readonly DurableWrite[]): boolean {
-    if (writes.length === 0 && this.#isTooNew) return true;
     if (!this.#driver.timestamper.isReady) return false;
     const writeBatch = { writes: writes.flatMap(({ write }) => write ?? []), isAcknowledged: true };
     const data = encodeCommand({ requestId: undefined, body: { $case: 'writeBatch', writeBatch } });
@@ -493,16 +484,4 @@ export class FastWrites implements Feature {
     this.#held.forget(waiting.settlement);
     waiting.reject(error);
   }
-}
-
-type IdentifiedWrite = {
-  readonly write: DurableWrite;
-  readonly session: bigint;
-  readonly sequence: number;
-  readonly timestamp: number;
-};
-
-function identified(write: DurableWrite): IdentifiedWrite {
-  const { session = 0n, sequence = 0 } = write.write?.session ?? {};
-  return { write, session, sequence, timestamp: write.timestamp };
 }

@@ -14,7 +14,7 @@ export class NilextMode {
 
   constructor(driver: Driver) {
     this.#driver = driver;
-    this.isWanted = driver.options.nilext === true;
+    this.isWanted = driver.options.nilext;
   }
 
   /** The mode as far as this member has applied the log. */

@@ -1,6 +1,5 @@
-import { firstRaisedVersion } from '@quorate/kv/internal';
-import { advice, carryAdvice, flags } from '@quorate/protocol/internal';
-import { assert } from '@quorate/raft';
+import { firstRaisedVersion } from '@quorate/kv';
+import { advice, carryAdvice, flags } from '@quorate/text';
 import { StorageError, toStorageError } from '@quorate/storage';
 import type { ReplicaOptions } from '../options/replica-options.ts';
 import { DurabilityLog } from './durability-log.ts';
@@ -13,11 +12,7 @@ import { DurabilityLog } from './durability-log.ts';
 export async function openDurabilityLog(
   options: Pick<ReplicaOptions, 'data' | 'fileSystem' | 'random' | 'nilext'>,
 ): Promise<DurabilityLog | null> {
-  const { data, fileSystem, random, nilext = false } = options;
-  if (data === undefined || fileSystem === undefined) {
-    assert(!nilext, 'the mode nilext needs a data directory: use openMember');
-    return null;
-  }
+  const { data, fileSystem, random, nilext } = options;
   const { path } = data.directory;
   const directory = `${path}/durability`;
   const names = await fileSystem.list(path);

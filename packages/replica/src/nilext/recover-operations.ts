@@ -1,3 +1,4 @@
+import type { DurableWrite } from '@quorate/protocol';
 import { assert } from '@quorate/raft';
 import { recoveryThreshold } from './quorum.ts';
 
@@ -63,4 +64,9 @@ export function compareOperations(one: IdentifiedOperation, other: IdentifiedOpe
   if (one.timestamp !== other.timestamp) return one.timestamp - other.timestamp;
   if (one.session !== other.session) return one.session < other.session ? -1 : 1;
   return one.sequence - other.sequence;
+}
+
+export function identified(write: DurableWrite): IdentifiedOperation & { readonly write: DurableWrite } {
+  const { session = 0n, sequence = 0 } = write.write?.session ?? {};
+  return { write, session, sequence, timestamp: write.timestamp };
 }

@@ -41,8 +41,7 @@ export class RemovalWatch {
     try {
       return await call;
     } catch (error) {
-      if (error instanceof PeerCallError && (error.code === 'not-connected' || error.code === 'unreachable'))
-        this.#unreachable.add(peer);
+      if (error instanceof PeerCallError && error.code === 'not-connected') this.#unreachable.add(peer);
       throw error;
     }
   }

@@ -53,6 +53,7 @@ async function partsWith(logged: readonly number[], applied: readonly number[]):
       addresses: [{ id: memberId, name: 'one', peerUrls: ['http://127.0.0.1:2380'] }],
     },
     store,
+    data: { directory: { identity: { clusterId: 7n, memberId } } },
     random,
     connect: () => {
       throw new RangeError('nobody is asked for anything');

@@ -94,7 +94,7 @@ function loggedState(recovered: WriteAheadLog['recovered']): LoggedState {
 async function withoutRestoredEntry(logged: LoggedState, options: RestoreOptions): Promise<LoggedState> {
   const { log, store, data } = options;
   const [firstEntry, ...configurations] = logged.configurations;
-  const isRestored = hasRestoredState(data?.directory.identity) && store.appliedIndex > 0;
+  const isRestored = hasRestoredState(data.directory.identity) && store.appliedIndex > 0;
   if (!isRestored || logged.firstIndex > 1 || firstEntry?.index !== 1) return logged;
   const { index, configuration } = firstEntry;
   const snapshot = logged.snapshot ?? { index, term: toTerm(1), configuration };

@@ -1,6 +1,6 @@
 import { SnapshotError } from '@quorate/kv';
-import { advice } from '@quorate/protocol/internal';
-import { toError } from '@quorate/protocol/internal/realms';
+import { advice } from '@quorate/text';
+import { toError } from '@quorate/protocol/realms';
 import type { MemberAddress, SnapshotDescription } from '@quorate/raft';
 import { type IncomingSnapshot, StorageError } from '@quorate/storage';
 import { removedError } from '../membership/removed-error.ts';

@@ -1,4 +1,4 @@
-import type { Bucket, Sealer } from '@quorate/backup/internal';
+import type { Bucket, Sealer } from '@quorate/backup';
 import type { Logger } from '../ports.ts';
 
 /**
@@ -14,15 +14,7 @@ export type BackupOptions = {
   readonly logger?: Logger;
   /** Default: `defaultBackupLimits`. */
   readonly limits?: Partial<BackupLimits>;
-  /** @internal */
-  readonly historyObserver?: HistoryObserver;
 };
-
-/** Is notified when the backup gets its first chain of a timeline. */
-export interface HistoryObserver {
-  /** Called when the leader begins the first chain of its timeline. `startMs` is in the chain's name. Never rejects. */
-  beginsHistory(startMs: number): Promise<void>;
-}
 
 /** The intervals of a continuous backup, and the limits of its cost. */
 export type BackupLimits = {

@@ -6,7 +6,6 @@ import type { MemberData } from '../member-data.ts';
 import type { BackupOptions } from './backup-options.ts';
 import type { CoreObserver } from './core-observer.ts';
 import type { RetentionPolicy } from './history-options.ts';
-import type { MembershipLimits } from '../peers/membership-change.ts';
 import type { Peer, PeerEvents, PeerTransport } from '../peers/peer-transport.ts';
 import type { Clock, Logger, Random } from '../ports.ts';
 import type { SnapshotOptions } from './snapshot-options.ts';
@@ -14,29 +13,21 @@ import type { VersionPolicy } from './version-policy.ts';
 
 /** The parts of a member. `openMember` assembles them. */
 export type ReplicaOptions = {
-  /**
-   * The owner of log, store and snapshots. The replica closes it. Leaving it out is deprecated: the replica then closes
-   * log and store, and has no `directory`.
-   */
-  readonly data?: MemberData;
+  /** The owner of log, store and snapshots. The replica closes it. */
+  readonly data: MemberData;
   readonly memberId: MemberId;
   readonly clusterId: bigint;
   /** The version of this release. Peers can ask for it. */
   readonly version: string;
-  /** Default: `defaultVersionPolicy`. */
-  readonly versionPolicy?: VersionPolicy;
+  readonly versionPolicy: VersionPolicy;
   /** The settings of the core, except those that the replica provides. */
   readonly raft: Omit<RaftOptions, 'id' | 'random' | 'electionTimeoutMs'>;
   /** Milliseconds between ticks. */
   readonly tickMs: number;
   readonly log: WriteAheadLog;
-  /** Required, together with `data`, for the mode `nilext` and for a continuous backup. */
-  readonly fileSystem?: FileSystem;
-  /**
-   * Whether the member takes one-round-trip writes, and turns them on or off when it leads. Below the cluster version 3
-   * this option must be the same for all members. Default false.
-   */
-  readonly nilext?: boolean;
+  readonly fileSystem: FileSystem;
+  /** Whether the member takes one-round-trip writes, and turns them on or off when it leads. */
+  readonly nilext: boolean;
   /**
    * The first configuration of a new cluster, which must be equal on all initial members. Ignored if the log is not
    * empty. Null if the member must not bootstrap a cluster.
@@ -63,9 +54,7 @@ export type ReplicaOptions = {
   /** The time between two slices of the corruption check. 0 turns the check off. */
   readonly corruptionCheckIntervalMs: number;
   readonly limits: ReplicaLimits;
-  /** Default: etcd's limits. */
-  readonly membership?: MembershipLimits;
-  readonly health?: HealthOptions;
+  readonly health: HealthOptions;
   readonly snapshots: SnapshotOptions;
   /** How much history the member keeps while it leads. Default: all that `limits` allow. */
   readonly retention?: RetentionPolicy | undefined;
@@ -81,8 +70,8 @@ export type ReplicaOptions = {
 export type HealthOptions = {
   /** The shortest silence after which followers replace their leader, in milliseconds. Default: the election timeout. */
   readonly silenceMinMs?: number;
-  /** A leader hands over to a healthy voter with a higher priority. A 32-bit integer. Default 0. */
-  readonly leaderPriority?: number;
+  /** A leader hands over to a healthy voter with a higher priority. A 32-bit integer. */
+  readonly leaderPriority: number;
 };
 
 /** Limits of a member's memory and disk space. Beyond them, callers get `overloaded` or `request-too-large`. */
@@ -98,10 +87,10 @@ export type ReplicaLimits = {
   readonly applyLagMaxEntries: number;
   /** The space that the state machine may use, in bytes. Beyond it, the alarm NOSPACE is raised. Default 2 GiB. */
   readonly spaceQuotaBytes: number;
-  /** Whether the member compacts the oldest history before history fills the quota. Default true. */
-  readonly compactsAtQuota?: boolean;
-  /** With `compactsAtQuota`, the most replaced versions in the index, which is in memory. Default: no limit. */
-  readonly historyMaxVersions?: number;
+  /** Whether the member compacts the oldest history before history fills the quota. */
+  readonly compactsAtQuota: boolean;
+  /** With `compactsAtQuota`, the most replaced versions in the index, which is in memory. */
+  readonly historyMaxVersions: number;
   /** The most waiting inputs of the core. Messages beyond it are dropped, like in a network. Default 65,536. */
   readonly inputQueueMax: number;
 };

@@ -39,7 +39,7 @@ export type PeerRequest =
       readonly firstPosition: number;
       readonly lastPosition: number;
       readonly compactedRevision: number;
-      /** Whether the caller understands `tailCrc`. Members of earlier releases do not: see `SliceChecksum`. */
+      /** Always true. Without it, a member of 1.x may withhold its checksum. */
       readonly knowsTail: boolean;
       /**
        * The caller had these records at this log index. A peer that has applied that index answers even if it has fewer
@@ -70,7 +70,7 @@ export type Condition = {
 export type SliceChecksum = {
   readonly crc: number;
   readonly records: number;
-  /** Members of earlier releases do not send it. Their `crc` may be either of the two checksums. */
+  /** Only a member of 1.x reads it. Without it, that member may take `crc` for the checksum of a tail. */
   readonly tailCrc?: number | undefined;
 };
 
@@ -113,7 +113,7 @@ export type PeerResponse =
       readonly type: 'digest';
       /** Null if the peer cannot be compared, for example because it does not have all of the records yet. */
       readonly digest: SliceChecksum | null;
-      /** Absent within an entry, during the installation of a snapshot, and from members of earlier releases. */
+      /** Absent within an entry and during the installation of a snapshot. */
       readonly counters?: StoreCounters | undefined;
     }
   | { readonly type: 'change-membership'; readonly outcome: MembershipOutcome }
@@ -162,7 +162,6 @@ export type PeerAnswer =
  * still do so. After the other codes it has not.
  *
  * - `not-connected`: there is no connection to the peer. The request was not sent.
- * - `unreachable`: a deprecated name of `not-connected`, which only transports of other programs use.
  * - `lost`: the connection ended before the answer arrived.
  * - `timed-out`: no answer arrived before the deadline.
  * - `cancelled`: the caller cancelled the call.
@@ -172,7 +171,6 @@ export type PeerAnswer =
  */
 export type PeerCallErrorCode =
   | 'not-connected'
-  | 'unreachable'
   | 'lost'
   | 'timed-out'
   | 'cancelled'

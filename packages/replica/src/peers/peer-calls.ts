@@ -1,5 +1,5 @@
 import { StoreError } from '@quorate/kv';
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { messageOf } from '@quorate/protocol/realms';
 import type { MemberId } from '@quorate/raft';
 import { StorageError } from '@quorate/storage';
 import {
@@ -16,22 +16,20 @@ import { ReplicaError } from '../replica-error.ts';
 import type { Call } from '../call.ts';
 
 /** The limits of calls between two members, in each direction. */
-export type PeerCallLimits = {
+type PeerCallLimits = {
   /** The most unanswered calls to one peer. */
   readonly waitingMax: number;
   /** The most calls of one peer that are answered at a time. */
   readonly answeringMax: number;
 };
 
-export const defaultPeerCallLimits: PeerCallLimits = { waitingMax: 256, answeringMax: 256 };
+export const peerCallLimits: PeerCallLimits = { waitingMax: 256, answeringMax: 256 };
 
-/** The result of sending a call. `unreachable` is a deprecated name of `not-connected`. */
-export type CallSending = 'sent' | 'not-connected' | 'unreachable' | 'overloaded' | 'too-large';
+/** The result of sending a call. */
+export type CallSending = 'sent' | 'not-connected' | 'overloaded' | 'too-large';
 
 export type PeerCallsOptions = {
   readonly clock: Clock;
-  /** Default: `defaultPeerCallLimits`. */
-  readonly limits?: PeerCallLimits;
   /** Sends a call. The answer has the same `id`. Never blocks and never throws. */
   readonly send: (peer: MemberId, id: number, request: PeerRequest) => CallSending;
   /** Handles a peer's request. */
@@ -78,7 +76,7 @@ export class PeerCalls {
     if (this.#closed) {
       throw new PeerCallError('not-connected', 'the transport is closed');
     }
-    const { waitingMax } = this.#options.limits ?? defaultPeerCallLimits;
+    const { waitingMax } = peerCallLimits;
     if (this.#waitingFor(peer) >= waitingMax) {
       throw new PeerCallError('overloaded', `${waitingMax} calls wait for this peer already`);
     }
@@ -114,7 +112,7 @@ export class PeerCalls {
   /** Called when a peer has sent a request. `reply` sends the answer, if the connection still exists. */
   asked(from: MemberId, request: PeerRequest, reply: (answer: PeerAnswer) => void): void {
     const answering = this.#answering.get(from) ?? 0;
-    const { answeringMax } = this.#options.limits ?? defaultPeerCallLimits;
+    const { answeringMax } = peerCallLimits;
     if (answering >= answeringMax) {
       reply(refuse('overloaded', `${answering} calls of this peer are being answered already`));
       return;
@@ -192,7 +190,6 @@ export class PeerCalls {
 
 const explanations: Readonly<Record<Exclude<CallSending, 'sent'>, string>> = {
   'not-connected': 'the peer is not connected',
-  unreachable: 'the peer is not connected',
   overloaded: 'too many bytes wait to be sent to the peer',
   'too-large': 'the request is too large for a call between members',
 };

@@ -1,5 +1,4 @@
-import { type CommandBody, StoreError } from '@quorate/kv';
-import { type SessionWrites, sessionWritesIn } from '@quorate/kv/internal';
+import { type CommandBody, type SessionWrites, sessionWritesIn, StoreError } from '@quorate/kv';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';

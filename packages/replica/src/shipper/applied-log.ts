@@ -1,4 +1,4 @@
-import { type BackupObject, linkAfter, toBackupEntry } from '@quorate/backup/internal';
+import { type BackupObject, linkAfter, toBackupEntry } from '@quorate/backup';
 import type { StoreEntry } from '@quorate/kv';
 import { type Entry, type LogIndex, toLogIndex } from '@quorate/raft';
 import { StorageError } from '@quorate/storage';

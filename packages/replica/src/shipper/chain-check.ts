@@ -1,4 +1,4 @@
-import { type Bucket, type ChainPoint, objectName } from '@quorate/backup/internal';
+import { type Bucket, type ChainPoint, objectName } from '@quorate/backup';
 import type { Clock } from '../ports.ts';
 import type { OwnChain } from './chain-finder.ts';
 import { allOf, listObjects, type Stored } from './chain-names.ts';

@@ -7,10 +7,9 @@ import {
   linkAfter,
   readSegment,
   type SegmentObject,
-} from '@quorate/backup/internal';
-import type { CommandBody, StoreEntry } from '@quorate/kv';
-import { lineageOf, termStartIn } from '@quorate/kv/internal';
-import { tellEffects } from '@quorate/protocol/internal';
+} from '@quorate/backup';
+import { type CommandBody, lineageOf, type StoreEntry, termStartIn } from '@quorate/kv';
+import { tellEffects } from '@quorate/protocol';
 import type { Driver } from '../driver/driver.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
 import type { AppliedLog } from './applied-log.ts';

@@ -5,7 +5,7 @@ import {
   type ChainPoint,
   objectName,
   spansOf,
-} from '@quorate/backup/internal';
+} from '@quorate/backup';
 import type { Driver } from '../driver/driver.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
 import { type AppliedLog, witnessMaxEntries } from './applied-log.ts';

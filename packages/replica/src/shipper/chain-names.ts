@@ -8,7 +8,7 @@ import {
   clusterPrefix,
   newChainName,
   parseObjectName,
-} from '@quorate/backup/internal';
+} from '@quorate/backup';
 import type { Random } from '../ports.ts';
 import { type Attempt, withProgress } from './job.ts';
 

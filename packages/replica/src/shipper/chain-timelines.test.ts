@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { timelineRecordName, parseTimelineRecord, parseObjectName } from '@quorate/backup/internal';
+import { timelineRecordName, parseTimelineRecord, parseObjectName } from '@quorate/backup';
 import { BackedUpCluster } from '../testing/backed-up-cluster.ts';
 
 async function raise(cluster: BackedUpCluster): Promise<bigint | undefined> {
@@ -14,7 +14,7 @@ const recordsOf = ({ bucket }: BackedUpCluster) =>
   [...bucket.objects.keys()].flatMap((name) => parseTimelineRecord(name) ?? []);
 
 test('a chain goes on through the raise, and says its history id from then on', async () => {
-  await using cluster = await BackedUpCluster.begin();
+  await using cluster = await BackedUpCluster.begin({ isRaised: false });
   assert([...cluster.bucket.objects.keys()].every((name) => parseObjectName(name) !== null));
   const historyId = (await raise(cluster)) ?? assert.fail();
   assert.equal((await cluster.chains())[0].historyId, historyId);
@@ -26,7 +26,7 @@ test('a chain goes on through the raise, and says its history id from then on', 
 
 for (const isRestarted of [false, true]) {
   test(`a chain that a copy has given another id is neither continued nor removed${isRestarted ? ' after a restart' : ''}`, async () => {
-    await using cluster = await BackedUpCluster.begin({ members: 1, retentionMs: 100 });
+    await using cluster = await BackedUpCluster.begin({ members: 1, retentionMs: 100, isRaised: false });
     const [chain] = await cluster.chains();
     const { objects } = cluster.bucket;
     objects.set(timelineRecordName({ ...chain, historyId: 1n }), Uint8Array.of(0));

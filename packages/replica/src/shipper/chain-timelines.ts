@@ -4,12 +4,10 @@ import {
   type TimelineRecord,
   timelineRecordName,
   parseTimelineRecord,
-} from '@quorate/backup/internal';
-import { versionOfKind } from '@quorate/kv/internal';
+} from '@quorate/backup';
 import type { Driver } from '../driver/driver.ts';
 import { appliedTimeline } from '../identity/own-timeline.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
-import { defaultVersionPolicy } from '../options/version-policy.ts';
 import { type Attempt, withProgress } from './job.ts';
 
 /** Keeps the records that say which timeline each chain of this cluster id holds (FORMAT.md of the backup, "Timelines"). */
@@ -82,9 +80,11 @@ export class ChainTimelines {
   #missing(chain: string): string[] {
     const historyId = this.#ownId;
     if (historyId === undefined) return [];
-    const { clusterId, versionPolicy = defaultVersionPolicy } = this.#driver.options;
-    const names = [timelineRecordName({ clusterId, chain, historyId })];
-    if (versionPolicy.max >= versionOfKind.reportStale) names.push(checkedRecordName({ clusterId, chain }));
+    const { clusterId } = this.#driver.options;
+    const names = [
+      timelineRecordName({ clusterId, chain, historyId }),
+      checkedRecordName({ clusterId, chain }),
+    ];
     return names.filter((name) => !this.#names.has(name));
   }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readCatalog } from '@quorate/backup/internal';
+import { readCatalog } from '@quorate/backup';
 import { MemoryBucket } from '@quorate/backup/testing';
 import { PutRequest } from '@quorate/protocol';
 import { BackedUpCluster } from '../testing/backed-up-cluster.ts';

@@ -1,7 +1,6 @@
-import type { SegmentTimeMark } from '@quorate/backup/internal';
+import type { SegmentTimeMark } from '@quorate/backup';
 import { toLogIndex } from '@quorate/raft';
-import type { FileSystem } from '@quorate/storage';
-import { crc32 } from '@quorate/storage/internal';
+import { crc32, type FileSystem } from '@quorate/storage';
 import type { Driver } from '../driver/driver.ts';
 
 type CutPoint = { readonly index: number; readonly term: number; readonly revision: number };

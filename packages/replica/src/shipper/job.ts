@@ -1,5 +1,5 @@
-import { BucketError } from '@quorate/backup/internal';
-import { isError } from '@quorate/protocol/internal/realms';
+import { BucketError } from '@quorate/backup';
+import { isError } from '@quorate/protocol/realms';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Clock } from '../ports.ts';
 
@@ -68,6 +68,11 @@ export class Job {
       (error: unknown) => this.#ended(signal.aborted ? signal.reason : error),
     );
     this.#running = { controller, done };
+  }
+
+  /** Ends the pause after a failure. */
+  retryNow(): void {
+    this.#retryAtMs = 0;
   }
 
   /** Aborts the attempt, and forgets the failures. */

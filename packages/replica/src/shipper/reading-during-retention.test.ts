@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ListedObject, objectName, readCatalog } from '@quorate/backup/internal';
-import { type BackupReader, verifyChain } from '@quorate/backup/internal/reader';
+import { type ListedObject, objectName, readCatalog } from '@quorate/backup';
+import { type BackupReader, verifyChain } from '@quorate/backup/reader';
 import { MemoryBucket } from '@quorate/backup/testing';
 import { BackedUpCluster } from '../testing/backed-up-cluster.ts';
 

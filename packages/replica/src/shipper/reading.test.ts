@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { objectName } from '@quorate/backup/internal';
-import { createSealer } from '@quorate/backup/internal/node';
-import { type ChainFilter, type Target, verifyChain } from '@quorate/backup/internal/reader';
+import { objectName, parseObjectName } from '@quorate/backup';
+import { createSealer } from '@quorate/backup/node';
+import { type ChainFilter, type Target, verifyChain } from '@quorate/backup/reader';
 import { MemoryBucket } from '@quorate/backup/testing/memory-bucket';
 import { PutRequest } from '@quorate/protocol';
 import { BackedUpCluster, type BackedUpOptions } from '../testing/backed-up-cluster.ts';
@@ -41,7 +41,8 @@ async function write({
   const timestamps: number[] = [];
   for (let revision = 3; revision <= last; revision += 1) {
     await cluster.clock.advance(revision % 2 === 0 ? 20 : 100);
-    timestamps[revision] = cluster.clock.wallMs();
+    // A timestamp is rounded up to the end of its millisecond.
+    timestamps[revision] = cluster.clock.wallMs() + 1;
     await cluster.propose(put(`k${revision}`, value));
   }
   const { store } = cluster.member(1);
@@ -143,7 +144,7 @@ test('segments that overlap restore the same state, and verify', async () => {
   const { objects, matchingSnapshots, restored, problems } = await verify(bucket);
   assert.deepEqual(
     [objects, matchingSnapshots, restored, problems],
-    [bucket.objects.size, 1, [{ from: 2, to: 12 }], []],
+    [[...bucket.objects.keys()].filter(parseObjectName).length, 1, [{ from: 2, to: 12 }], []],
   );
 });
 

@@ -8,12 +8,9 @@ import { plainSealer } from '../testing/plain-backup.ts';
 const yearMs = 365 * 86_400_000;
 const observer = { progress: () => undefined, warn: assert.fail };
 
-const raise = (cluster: BackedUpCluster, version: number) =>
-  cluster.propose({ $case: 'raiseVersion', raiseVersion: { version, isNilext: false } });
-
-async function begin(options: BackedUpOptions, version = 6): Promise<BackedUpCluster> {
+async function begin(options: BackedUpOptions): Promise<BackedUpCluster> {
   const cluster = await BackedUpCluster.begin(options);
-  await raise(cluster, version);
+  await cluster.propose({ $case: 'raiseVersion', raiseVersion: { version: 6, isNilext: false } });
   return cluster;
 }
 
@@ -101,20 +98,6 @@ test('a time that the clock has passed twice is found within one segment', async
   assert.deepEqual(await restoreAt(cluster, [twiceMs]), ['4 or 7']);
 });
 
-for (const version of [3, 5]) {
-  test(`a backup restores on both sides of the raise from version ${version}`, async () => {
-    let max = version;
-    await using cluster = await begin({ members: 1, versionPolicy: () => ({ max }) }, version);
-    const times = [await write(cluster), await write(cluster)];
-    await restart(cluster, () => (max = 6));
-    times.push(await write(cluster));
-    assert.equal(cluster.member(1).clusterVersion.current, version);
-    await raise(cluster, 6);
-    times.push(await write(cluster), await write(cluster));
-    assert.deepEqual(await restoreAt(cluster, times), [3, 4, 5, 6, 7]);
-  });
-}
-
 test('a time before a new key needs the old one', async () => {
   let key = 0;
   await using cluster = await begin({ members: 1, differs: () => ({ sealer: plainSealer(key) }) });
@@ -147,4 +130,18 @@ test('a write keeps its time behind the key for tokens, which a backup leaves ou
   const call = { deadlineMs: Infinity, author: thisMember };
   await cluster.clock.finish(Promise.all(bodies.map((body) => cluster.member(1).propose(body, call))));
   assert.deepEqual(await restoreAt(cluster, [beforeMs, beforeMs + 1]), [3, 4]);
+});
+
+test('a restarted member divides its backlog into segments', async () => {
+  await using cluster = await begin({ members: 1, limits: { segmentMaxBytes: 2000 } });
+  cluster.bucket.isDown = true;
+  for (let made = 0; made < 130; made += 1) {
+    await cluster.put();
+    await cluster.clock.advance(10);
+  }
+  await restart(cluster, () => (cluster.bucket.isDown = false));
+  assert.deepEqual(await cluster.restored(), [132]);
+  const segments = (await cluster.chains())[0]?.spans[0]?.segments ?? [];
+  // The log knows its sizes only to about 32 such entries.
+  assert(segments.every(({ firstIndex, index }) => index - firstIndex < 45));
 });

@@ -1,4 +1,4 @@
-import { replaces, type ChainId, objectName } from '@quorate/backup/internal';
+import { replaces, type ChainId, objectName } from '@quorate/backup';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { BackupOptions } from '../options/backup-options.ts';

@@ -209,7 +209,7 @@ test('segments go on while a snapshot is uploaded, and the store is free meanwhi
   slow.resolve();
 });
 
-test('a clock that jumps is reported, leaves no timestamp behind and does not remove the history at once, and an emptied bucket is filled again', async () => {
+test('a clock that jumps leaves no timestamp behind and does not remove the history at once, and an emptied bucket is filled again', async () => {
   await using cluster = await BackedUpCluster.begin({ members: 1, limits: { snapshotAfterSegments: 1 } });
   const { clock } = cluster;
   const trueMs = clock.wallMs.bind(clock);
@@ -221,8 +221,9 @@ test('a clock that jumps is reported, leaves no timestamp behind and does not re
     await clock.advance(50);
   }
   const span = async () => (await cluster.chains())[0]?.spans[0];
-  assert.match(cluster.member(1).backupStatus()?.error ?? '', /check the clocks/);
   offsetMs = 0;
+  // The cluster's clock follows this host's at the next measurement.
+  await clock.advance(50);
   await write(cluster, 1);
   assert(((await span())?.end.wallMs ?? Infinity) <= trueMs());
   assert.equal(cluster.member(1).backupStatus()?.error, null);

@@ -74,3 +74,17 @@ test('a program that always ends at once gets a backup, later snapshots and rete
   await run();
   assert.match(warnings.join('\n'), /^stops while the backup in memory:\/\/bucket lacks writes/);
 });
+
+for (const writes of [0, 1]) {
+  test(`a failure is no longer reported soon after the bucket works again, with ${writes} writes`, async () => {
+    const limits = { lookEveryMs: 20_000, tidyEveryMs: 20_000 };
+    await using cluster = await BackedUpCluster.begin({ members: 1, limits });
+    cluster.bucket.isDown = true;
+    await cluster.put(writes);
+    await cluster.clock.advance(21_000);
+    assert.equal(cluster.member(1).backupStatus()?.state, 'failing');
+    cluster.bucket.isDown = false;
+    await cluster.clock.advance(6_000);
+    assert.equal(cluster.member(1).backupStatus()?.error, null);
+  });
+}

@@ -1,6 +1,5 @@
-import { chainStartMs } from '@quorate/backup/internal';
-import { logClockOf } from '@quorate/kv/internal';
-import { advice, adviceOf, logged } from '@quorate/protocol/internal';
+import { logClockOf } from '@quorate/kv';
+import { advice, adviceOf, logged } from '@quorate/text';
 import { type MonotonicMs, toLogIndex } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { AppliedBatch, Feature } from '../driver/feature.ts';
@@ -11,7 +10,6 @@ import {
   defaultBackupLimits,
 } from '../options/backup-options.ts';
 import type { ClusterClock } from '../time/cluster-clock.ts';
-import { BackupClock, timestampAfter } from '../time/legacy/backup-clock.ts';
 import type { Timestamps } from '../time/timestamps.ts';
 import { AppliedLog, witnessMaxEntries } from './applied-log.ts';
 import { UnshippedWrites } from './unshipped-writes.ts';
@@ -26,17 +24,15 @@ import { type ChainState, type Role, shipping } from './shipper-state.ts';
 import { StaleCheck, type StaleCheckParts } from './stale-check.ts';
 import { Succession } from './succession.ts';
 import { Uploader } from './uploader.ts';
-import { WriteTimes } from './write-times.ts';
+import { timestampAfter, WriteTimes } from './write-times.ts';
+
+/** A failure is reported until its job succeeds. So failed work that is otherwise rare is due again after this time. */
+const failedWorkEveryMs = 5_000;
 
 /** Even a backlog without writes is uploaded at this fraction of `backlogMaxBytes`, so that the log can drop it. */
 const idleBacklogRatio = 1 / 16;
 /** A member that stops within this time after it has led uploads its remaining entries. */
 const handoverMaxMs = 10_000;
-/**
- * How long the first chain of a timeline waits for the `HistoryObserver`, so that a program which exits at once still
- * gets its warning.
- */
-const observerMaxMs = 1_000;
 
 /**
  * Keeps the continuous backup (DESIGN.md, "Continuous backup"). The leader uploads. Followers list the bucket
@@ -56,9 +52,10 @@ export class Shipper implements Feature {
   readonly #retention: Retention;
   readonly #schedule: Schedule;
   readonly #unshipped: UnshippedWrites;
-  readonly #wallClock: BackupClock;
+  readonly #timestamps: Timestamps;
   readonly #jobs: Readonly<Record<'segments' | 'snapshot' | 'retention' | 'cutPoints', Job>>;
   readonly #counts = { failures: 0, chainsGivenUp: 0 };
+  #wasFailing = false;
   #role: Role = { name: 'following', term: null, ledMs: -Infinity };
   #state: ChainState = { name: 'none', stored: null, unrestorableSinceMs: null };
 
@@ -80,7 +77,7 @@ export class Shipper implements Feature {
     this.#times = new WriteTimes(driver.clock, markEveryMs);
     this.#log = new AppliedLog(driver);
     this.#unshipped = new UnshippedWrites(driver, this.#log, this.#times);
-    this.#wallClock = new BackupClock(driver, wallClock, timestamps);
+    this.#timestamps = timestamps;
     this.#timelines = new ChainTimelines(driver, options);
     this.#finder = new ChainFinder(driver, options, this.#log, this.#timelines);
     this.#staleCheck = new StaleCheck(driver, options, {
@@ -121,9 +118,7 @@ export class Shipper implements Feature {
     const overdueMs = Math.max(0, waitedMs - this.#limits.segmentEveryMs);
     const countedMs = Math.min(waitedMs, defaultBackupLimits.segmentEveryMs + overdueMs);
     const ageMs = Math.round(Math.max(countedMs, nowMs - (this.#state.unrestorableSinceMs ?? nowMs)));
-    const problem = this.#staleCheck.isHolding
-      ? 'nothing is uploaded while the alarm STALE is raised'
-      : this.#wallClock.problem;
+    const problem = this.#staleCheck.isHolding ? 'nothing is uploaded while the alarm STALE is raised' : null;
     return {
       url: this.#options.bucket.url,
       state: isLeader ? (failure === null ? working : 'failing') : 'standby',
@@ -178,6 +173,9 @@ export class Shipper implements Feature {
       for (const job of [segments, snapshot, retention]) job.cancel();
       return;
     }
+    // An error is reported until its job succeeds, so the other jobs retry as soon as the bucket works again.
+    if (this.#wasFailing && segments.error === null) for (const job of [snapshot, retention]) job.retryNow();
+    this.#wasFailing = segments.error !== null;
     const [maySend, maySnapshot, mayRunRetention] = [segments, snapshot, retention].map((job) =>
       job.poll(nowMs),
     );
@@ -213,10 +211,11 @@ export class Shipper implements Feature {
       role.dueThrough = store.appliedIndex;
       snapshot.start(async (attempt) => this.#sendSnapshot(chain, attempt));
     }
-    if (
-      mayRunRetention === true &&
-      nowMs - this.#schedule.lastMs.retention >= this.#schedule.retentionEveryMs
-    ) {
+    const retentionEveryMs = Math.min(
+      this.#schedule.retentionEveryMs,
+      retention.error === null ? Infinity : failedWorkEveryMs,
+    );
+    if (mayRunRetention === true && nowMs - this.#schedule.lastMs.retention >= retentionEveryMs) {
       this.#schedule.lastMs.retention = nowMs;
       retention.start(async (attempt) => this.#removeOld(chain, attempt));
     }
@@ -298,13 +297,19 @@ export class Shipper implements Feature {
     const usualMs = Math.min(this.#limits.lookEveryMs, chain === null || isLong ? 5 * gatherMs : Infinity);
     const everyMs = this.#driver.core.leader === null ? 2 * gatherMs : usualMs;
     const sinceMs = this.#pendingSinceMs ?? (isLong || chain?.snapshot === null ? -Infinity : nowMs);
-    return nowMs - Math.max(lastMs.listing, sinceMs) >= everyMs || lastMs.listing === -Infinity;
+    const isDue = nowMs - Math.max(lastMs.listing, sinceMs) >= everyMs || lastMs.listing === -Infinity;
+    return isDue || this.#isRetryDue(nowMs);
+  }
+
+  /** Without a write to upload, only a listing shows that a failure is over. */
+  #isRetryDue(nowMs: MonotonicMs): boolean {
+    const isIdle = this.#jobs.segments.error !== null && this.#pendingSinceMs === null;
+    return isIdle && nowMs - this.#schedule.lastMs.listing >= failedWorkEveryMs;
   }
 
   #isRefreshDue(nowMs: MonotonicMs): boolean {
-    return (
-      this.#chain?.snapshot !== null && !this.#jobs.snapshot.isRunning && this.#schedule.isListingDue(nowMs)
-    );
+    if (this.#chain?.snapshot === null || this.#jobs.snapshot.isRunning) return false;
+    return this.#isRetryDue(nowMs) || this.#schedule.isListingDue(nowMs);
   }
 
   #isSegmentDue(chain: OwnChain, nowMs: MonotonicMs): boolean {
@@ -361,8 +366,6 @@ export class Shipper implements Feature {
     const { clock, store } = this.#driver;
     const known = this.#chain;
     this.#schedule.lastMs.listing = clock.monotonicMs();
-    await this.#wallClock.refresh();
-    attempt.progressed();
     const found = await this.#findChain(known, attempt);
     if (found !== null) {
       this.#staleCheck.found(found);
@@ -423,17 +426,15 @@ export class Shipper implements Feature {
   /** Begins a chain at the applied entry. Its segments do not wait for its first snapshot. */
   async #begin(attempt: Attempt): Promise<void> {
     const { store, clock, random, options, electionTimeoutMs } = this.#driver;
-    const { bucket, historyObserver } = this.#options;
-    const listed = await listChains(bucket, options.clusterId, attempt);
-    const newest = listed.at(-1);
-    await this.#wallClock.refresh();
+    const { bucket } = this.#options;
+    const newest = (await listChains(bucket, options.clusterId, attempt)).at(-1);
     await new Succession(this.#driver, this.#options).announce(attempt);
     // A deposed leader must not begin a chain, which would seem to be the newest.
     await this.#driver.catchUp({ deadlineMs: clock.monotonicMs() + 5 * electionTimeoutMs });
     attempt.progressed();
     if (store.isWithinEntry) return;
     const { appliedIndex: index, revision } = store;
-    const wallMs = timestampAfter(this.#state.stored?.end.wallMs ?? 0, this.#wallClock.latestMs);
+    const wallMs = timestampAfter(this.#state.stored?.end.wallMs ?? 0, Math.floor(this.#timestamps.nowMs()));
     const loggedMs = logClockOf(store)?.wallMs;
     this.#times.endPeriod();
     const link = await this.#log.firstLink(index, attempt);
@@ -470,10 +471,6 @@ export class Shipper implements Feature {
         { chain, index },
         `${message}, because it cannot show that an earlier chain there is its own. Such chains are never removed`,
       );
-    if (historyObserver !== undefined && listed.every((other) => this.#timelines.isOfOther(other))) {
-      await waitAtMost(clock, observerMaxMs, historyObserver.beginsHistory(chainStartMs(chain)));
-      attempt.progressed();
-    }
     await this.#recordTimeline(begun, attempt);
   }
 
@@ -516,12 +513,12 @@ export class Shipper implements Feature {
   async #sendSegment(chain: OwnChain, attempt: Attempt): Promise<boolean> {
     const { segmentMaxBytes } = this.#limits;
     if (!(await this.#recordTimeline(chain, attempt))) return false;
-    await this.#wallClock.refresh();
     attempt.progressed();
     const state = this.#state;
     if (state.name !== 'open' || state.chain !== chain) return false;
-    this.#schedule.lastMs.segment = this.#driver.clock.monotonicMs();
-    const marks = this.#times.marksAfter(chain.end, this.#wallClock.offsets);
+    const nowMs = this.#driver.clock.monotonicMs();
+    this.#schedule.lastMs.segment = nowMs;
+    const marks = this.#times.marksAfter(chain.end, this.#timestamps.nowMs() - nowMs);
     if (marks.length === 0) return false;
     const segment = state.unsent ?? (await this.#uploader.encode(chain, marks, segmentMaxBytes, attempt));
     attempt.progressed();
@@ -550,7 +547,8 @@ export class Shipper implements Feature {
     const { segments, segmentBytes } = chain;
     try {
       const wallMs =
-        logClockOf(this.#driver.store)?.wallMs ?? timestampAfter(chain.end.wallMs, this.#wallClock.latestMs);
+        logClockOf(this.#driver.store)?.wallMs ??
+        timestampAfter(chain.end.wallMs, Math.floor(this.#timestamps.nowMs()));
       const object = await this.#uploader.spoolSnapshot(chain, wallMs, attempt);
       // A new leader recognizes a chain by its last segment, so no snapshot may be ahead of that.
       while ((this.#chain?.end.index ?? 0) < object.index) {

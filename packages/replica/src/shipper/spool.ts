@@ -1,5 +1,4 @@
-import { crc32 } from '@quorate/storage/internal';
-import { type FileSystem, StorageError } from '@quorate/storage';
+import { crc32, type FileSystem, StorageError } from '@quorate/storage';
 
 const pieceBytes = 1024 * 1024;
 const fileName = 'backup-upload.tmp';

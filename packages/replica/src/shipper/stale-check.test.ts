@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { isCheckedRecord } from '@quorate/backup';
 import { MemoryBucket } from '@quorate/backup/testing';
-import { standingStaleReports } from '@quorate/kv/internal';
+import { standingStaleReports } from '@quorate/kv';
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '@quorate/protocol';
 import { seededRandom } from '@quorate/raft/testing';
 import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
@@ -10,10 +11,13 @@ import { plainSealer } from '../testing/plain-backup.ts';
 
 async function raised(options: BackedUpOptions = {}): Promise<BackedUpCluster> {
   const cluster = await BackedUpCluster.begin(options);
-  const call = { deadlineMs: cluster.clock.monotonicMs() + 5_000 };
-  await cluster.clock.finish(cluster.member(1).clusterVersion.raise(call));
   await write(cluster, 1);
   return cluster;
+}
+
+/** Makes the chains look like those of cluster version 5, whose writers did not check the backup first. */
+function uncheck({ bucket }: BackedUpCluster): void {
+  for (const name of bucket.objects.keys()) if (isCheckedRecord(name)) bucket.objects.delete(name);
 }
 
 async function write(cluster: BackedUpCluster, count: number): Promise<void> {
@@ -211,13 +215,15 @@ test('a segment whose only write the copy has is no loss', async () => {
   assert.deepEqual(await copy.restored(), [4, 5]);
 });
 
-test('below version 6 a copy goes on, and the chain that it left stops it neither at the raise nor at a restart', async () => {
+test('the chain that a copy has left below version 6 stops it neither at the raise nor at a restart', async () => {
   let max = 5;
   const options = { members: 1, versionPolicy: () => ({ max }) };
   await using real = await raised(options);
   await using copy = await copyOf(real, options);
   await runOn(real, async () => write(real, 20));
+  uncheck(real);
   await runOn(copy, async () => write(copy, 1));
+  uncheck(real);
   max = 6;
   await runOn(copy, async () => {
     await copy.clock.finish(copy.member(1).clusterVersion.raise({ deadlineMs: Infinity }));
@@ -227,7 +233,7 @@ test('below version 6 a copy goes on, and the chain that it left stops it neithe
   assert.deepEqual(await copy.restored(), [23, 6]);
 });
 
-test('a copy from before the raise to version 6 is raised at once, so that it can stop', async () => {
+test('a copy from before the raise to version 6 stops when it is raised', async () => {
   let max = 5;
   const options = { members: 1, versionPolicy: () => ({ max }) };
   await using real = await raised(options);
@@ -236,7 +242,8 @@ test('a copy from before the raise to version 6 is raised at once, so that it ca
   await runOn(real, async () => write(real, 20));
   await start(copy, real);
   const member = copy.member(1);
-  await copy.clock.advance(12_000);
+  await copy.clock.finish(member.clusterVersion.raiseBeforeServing({ deadlineMs: Infinity }));
+  await copy.clock.advance(1_000);
   assert.deepEqual([member.clusterVersion.current, member.isIsolated], [6, true]);
 });
 
@@ -250,6 +257,7 @@ for (const [where, key] of [
     await using cluster = await raised(options);
     await using clone = await copyOf(cluster, { ...options, differs: () => ({ sealer: plainSealer(key) }) });
     await runOn(clone, async () => write(clone, 20));
+    uncheck(clone);
     max = 6;
     await start(cluster, clone);
     await cluster.clock.advance(12_000);

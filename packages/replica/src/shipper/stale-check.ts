@@ -1,7 +1,7 @@
-import { type ChainPoint, chainStartMs, clockToleranceMs } from '@quorate/backup/internal';
-import { hasStaleReport, standingStaleReports } from '@quorate/kv/internal';
+import { type ChainPoint, chainStartMs, clockToleranceMs } from '@quorate/backup';
+import { hasStaleReport, standingStaleReports } from '@quorate/kv';
 import type { StaleReport } from '@quorate/protocol';
-import { formatDate } from '@quorate/protocol/internal';
+import { formatDate } from '@quorate/text';
 import type { Driver } from '../driver/driver.ts';
 import { appliedTimeline, type OwnTimeline } from '../identity/own-timeline.ts';
 import type { StaleAlarm } from '../integrity/stale-alarm.ts';
@@ -101,7 +101,7 @@ export class StaleCheck {
   /** Without a history id, another chain may be that of an earlier bootstrap, which proves no loss. */
   get #applies(): boolean {
     const { store, options } = this.#driver;
-    return this.#parts.alarm.isAvailable && appliedTimeline(store, options.clusterId) !== null;
+    return appliedTimeline(store, options.clusterId) !== null;
   }
 
   /** The newest chain with writes that the cluster lacks, unless the cluster has gone on in a chain of its own after that began. */
@@ -111,7 +111,7 @@ export class StaleCheck {
     const listed = await listChains(this.#options.bucket, clusterId, attempt);
     if (listed.length === 0 || listed.some((chain) => this.witnessed.has(chain))) return null;
     await timelines.refresh(attempt);
-    // Skip unrecorded chains, which include those of releases up to 0.4.0. Those releases let a clone share the backup,
+    // Skip unrecorded chains, which include those from below cluster version 6. A clone could share the backup then,
     // and that must not stop an upgrade.
     const chains = listed.filter((chain) => !timelines.isOfOther(chain) && !timelines.isUnrecorded(chain));
     let loss: Loss | null = null;

@@ -6,8 +6,8 @@ import {
   type RestoreRecord,
   restoresPrefix,
   undisputed,
-} from '@quorate/backup/internal';
-import { advice, flag, flags, logged } from '@quorate/protocol/internal';
+} from '@quorate/backup';
+import { advice, flag, flags, logged } from '@quorate/text';
 import type { Driver } from '../driver/driver.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
 import { allOf, listChains, listObjects, type Stored } from './chain-names.ts';
@@ -27,7 +27,7 @@ export class Succession {
   async announce(attempt: Attempt): Promise<void> {
     const { options, clock, store } = this.#driver;
     const { clusterId } = options;
-    const origin = options.data?.directory.identity.origin;
+    const origin = options.data.directory.identity.origin;
     if (origin === undefined) return;
     const { sourceId, sourceRevision, startRevision } = origin;
     const own = await this.#lastObject(clusterId, attempt);

@@ -1,10 +1,7 @@
-import type { LogTimeMark } from '@quorate/backup/internal';
-import { decodeCommand } from '@quorate/kv';
-import { logClockOf } from '@quorate/kv/internal';
-import { toLogIndex } from '@quorate/raft';
+import type { LogTimeMark } from '@quorate/backup';
+import { decodeCommand, logClockOf } from '@quorate/kv';
 import type { Driver } from '../driver/driver.ts';
 import type { AppliedBatch } from '../driver/feature.ts';
-import { ApplyStall } from '../time/legacy/apply-stall.ts';
 import type { AppliedLog } from './applied-log.ts';
 import type { Attempt } from './job.ts';
 import { isWriteWithoutRevision, type WriteTimes } from './write-times.ts';
@@ -14,8 +11,7 @@ import { isWriteWithoutRevision, type WriteTimes } from './write-times.ts';
  * process has applied.
  */
 export class UnshippedWrites {
-  /** Null once the log has timestamps. */
-  #stall: ApplyStall | null;
+  #hasTimestamps = false;
   readonly #driver: Driver;
   readonly #log: AppliedLog;
   readonly #times: WriteTimes;
@@ -26,40 +22,28 @@ export class UnshippedWrites {
   constructor(driver: Driver, log: AppliedLog, times: WriteTimes) {
     const { store } = driver;
     this.#driver = driver;
-    this.#stall = new ApplyStall(driver);
-    driver.add(this.#stall);
     this.#log = log;
     this.#times = times;
     this.#unseenThrough = store.appliedIndex;
     this.noteState();
   }
 
-  applied({ results, last }: AppliedBatch): void {
+  applied({ results }: AppliedBatch): void {
     for (const { index, command, outcome } of results) {
       if (isWriteWithoutRevision(command) && outcome.ok) this.#otherWriteIndex = index;
     }
-    const { store, core } = this.#driver;
-    const stall = this.#stall;
-    if (stall === null) return this.noteState();
-    const lateThrough = stall.observe();
-    if (logClockOf(store) !== null) {
-      this.#driver.remove(stall);
-      this.#stall = null;
-    }
-    // Within an entry, the store's revision may be past that of `last`.
-    if (store.isWithinEntry) return;
-    // Only the leader that has proposed an entry knows that the entry did not take effect long ago.
-    const firstIndex = toLogIndex(this.#times.lastIndex + 1);
-    const isWitnessed =
-      core.role === 'leader' && core.termAt(firstIndex) === core.term && firstIndex > lateThrough;
-    this.#times.add(last.index, store.revision, this.#otherWriteIndex, isWitnessed, stall.dueMs);
+    this.noteState();
   }
 
-  /** Notes the applied entry, without a claim about when the entries up to it took effect. */
+  /** Notes the applied entry. */
   noteState(): void {
     const { store } = this.#driver;
-    if (!store.isWithinEntry && !store.isInstalling)
-      this.#times.add(store.appliedIndex, store.revision, this.#otherWriteIndex, false);
+    if (store.isWithinEntry || store.isInstalling) return;
+    this.#times.add(store.appliedIndex, store.revision, this.#otherWriteIndex);
+    // A mark with an entry that lacks a timestamp has no earliest time. If the first writes after the raise shared that
+    // mark, a restore could not tell that they are later than the last state before the upgrade.
+    if (!this.#hasTimestamps) this.#times.endPeriod();
+    this.#hasTimestamps ||= logClockOf(store) !== null;
   }
 
   /** Looks once for writes without a revision that an earlier process has applied after `end`. */

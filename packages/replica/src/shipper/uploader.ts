@@ -7,10 +7,9 @@ import {
   type SegmentObject,
   type SnapshotObject,
   withLoggedTimes,
-} from '@quorate/backup/internal';
-import type { StoreEntry, StoreSnapshot } from '@quorate/kv';
-import { logClockOf, versionOfKind } from '@quorate/kv/internal';
-import { assert, toLogIndex } from '@quorate/raft';
+} from '@quorate/backup';
+import { logClockOf, type StoreEntry, type StoreSnapshot } from '@quorate/kv';
+import { toLogIndex } from '@quorate/raft';
 import { SnapshotEncoder, type SnapshotHeader } from '@quorate/storage';
 import type { Driver } from '../driver/driver.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
@@ -38,10 +37,6 @@ export class Uploader {
 
   constructor(driver: Driver, options: BackupOptions, log: AppliedLog) {
     const { fileSystem, data } = driver.options;
-    assert(
-      fileSystem !== undefined && data !== undefined,
-      'a continuous backup needs a data directory: use openMember',
-    );
     this.spool = new Spool(fileSystem, data.directory.path);
     this.cutPoints = new CutPoints(driver, fileSystem, data.directory.path);
     this.#driver = driver;
@@ -59,18 +54,12 @@ export class Uploader {
     wantedBytes: number,
     attempt: Attempt,
   ): Promise<EncodedSegment | null> {
-    // Until the version is raised, the previous release must be able to restore the segment.
-    const hasEarliest = this.#driver.store.versions.clusterVersion >= versionOfKind.markTimes;
-    const divided = await this.cutPoints.divide(end.index, noted);
-    const marks = hasEarliest
-      ? divided
-      : divided.map(({ index, revision, wallMs }) => ({ index, revision, wallMs }));
-    // If the clock has stepped back, end the segment at its first mark: a restore detects the step from object names,
-    // which have only the last mark. The older format must keep the later marks, because only their newer term shows
-    // that the uploader found the first entries in its log, and did not see them take effect.
+    const marks = await this.cutPoints.divide(end.index, noted);
+    // If the clock has stepped back among entries without timestamps, end the segment at its first mark: a restore
+    // detects the step from object names, which have only the last mark.
     const sinceIndex = logClockOf(this.#driver.store)?.sinceIndex ?? Infinity;
     const isStepBack =
-      hasEarliest && end.index < sinceIndex && (marks[0]?.wallMs ?? Infinity) + clockToleranceMs < end.wallMs;
+      end.index < sinceIndex && (marks[0]?.wallMs ?? Infinity) + clockToleranceMs < end.wallMs;
     const entries: StoreEntry[] = [];
     let bytes = 0;
     let taken = 0;

@@ -1,10 +1,8 @@
-import type { LogTimeMark, SegmentTimeMark } from '@quorate/backup/internal';
+import { clockToleranceMs, type LogTimeMark, type SegmentTimeMark } from '@quorate/backup';
 import type { DecodedCommand } from '@quorate/kv';
-import { needsOf } from '@quorate/protocol/internal';
+import { needsOf } from '@quorate/protocol';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Clock } from '../ports.ts';
-import type { ClockOffsets } from '../time/cluster-clock.ts';
-import { timestampAfter } from '../time/legacy/backup-clock.ts';
 
 /** Entries that were applied at about the same time. */
 type Period = {
@@ -13,8 +11,6 @@ type Period = {
   revision: number;
   /** The last entry so far that `isWriteWithoutRevision`, or 0. */
   otherWriteIndex: number;
-  /** Whether the entries took effect in this period. Otherwise that may have been at any earlier time. */
-  readonly isWitnessed: boolean;
   readonly fromMs: MonotonicMs;
   toMs: MonotonicMs;
 };
@@ -31,12 +27,9 @@ const periodsMax = 16_384;
  * used in the backup only for entries that have no timestamp in the log.
  */
 export class WriteTimes {
-  /** The last entry that was noted. */
-  lastIndex = 0;
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #precisionMs: number;
   #periods: Period[] = [];
-  #forgottenThrough = 0;
   /** The last period, unless an upload has taken it. */
   #open: Period | null = null;
 
@@ -45,23 +38,16 @@ export class WriteTimes {
     this.#precisionMs = precisionMs;
   }
 
-  /** Notes that the entries through `index` are applied. Other members may have applied the new ones from `dueMs` on. */
-  add(
-    index: number,
-    revision: number,
-    otherWriteIndex: number,
-    isWitnessed: boolean,
-    dueMs = Infinity,
-  ): void {
+  /** Notes that the entries through `index` are applied. */
+  add(index: number, revision: number, otherWriteIndex: number): void {
     const nowMs = this.#clock.monotonicMs();
     const open = this.#open;
     const last = this.#periods.at(-1);
-    this.lastIndex = index;
     if (last?.index === index) {
       last.otherWriteIndex = otherWriteIndex;
       return;
     }
-    if (open?.isWitnessed === isWitnessed && nowMs - open.fromMs < this.#precisionMs) {
+    if (open !== null && nowMs - open.fromMs < this.#precisionMs) {
       open.index = index;
       open.revision = revision;
       open.otherWriteIndex = otherWriteIndex;
@@ -69,8 +55,7 @@ export class WriteTimes {
       return;
     }
     if (this.#periods.length >= periodsMax) this.#coarsen();
-    const fromMs = isWitnessed ? Math.min(dueMs, nowMs) : nowMs;
-    this.#open = { index, revision, otherWriteIndex, isWitnessed, fromMs, toMs: nowMs };
+    this.#open = { index, revision, otherWriteIndex, fromMs: nowMs, toMs: nowMs };
     this.#periods.push(this.#open);
   }
 
@@ -86,27 +71,24 @@ export class WriteTimes {
     this.#open = null;
   }
 
-  /** The marks after `point`. It ends the period. */
-  marksAfter(
-    point: Pick<LogTimeMark, 'index' | 'wallMs'>,
-    { lowMs, highMs }: ClockOffsets,
-  ): SegmentTimeMark[] {
+  /**
+   * The marks after `point`. It ends the period. `offsetMs` converts monotonic time to the cluster's clock. A mark has no
+   * earliest time, because other members may have applied its entries long before.
+   */
+  marksAfter(point: Pick<LogTimeMark, 'index' | 'wallMs'>, offsetMs: number): SegmentTimeMark[] {
     this.endPeriod();
-    // The bucket may have lost a segment whose times are forgotten.
-    const isWhole = point.index >= this.#forgottenThrough;
     return this.#periods
       .filter(({ index }) => index > point.index)
-      .map(({ index, revision, isWitnessed, fromMs, toMs }, at) => ({
+      .map(({ index, revision, toMs }) => ({
         index,
         revision,
-        wallMs: timestampAfter(point.wallMs, Math.floor(toMs + highMs)),
-        earliestMs: isWitnessed && (isWhole || at > 0) ? Math.max(1, Math.floor(fromMs + lowMs)) : 0,
+        wallMs: timestampAfter(point.wallMs, Math.floor(toMs + offsetMs)),
+        earliestMs: 0,
       }));
   }
 
   /** The entries through `index` are in the bucket. */
   forgetThrough(index: number): void {
-    this.#forgottenThrough = Math.max(this.#forgottenThrough, index);
     this.#periods = this.#periods.filter((period) => period.index > index);
     if (this.#periods.length === 0) this.#open = null;
   }
@@ -115,10 +97,15 @@ export class WriteTimes {
   #coarsen(): void {
     const older = this.#periods.splice(0, periodsMax / 2);
     const merged = older.flatMap((period, at) =>
-      at % 2 === 0 ? [] : [{ ...period, isWitnessed: false, fromMs: (older[at - 1] ?? period).fromMs }],
+      at % 2 === 0 ? [] : [{ ...period, fromMs: (older[at - 1] ?? period).fromMs }],
     );
     this.#periods = [...merged, ...this.#periods];
   }
+}
+
+/** Keeps wall-clock times in order across clocks that differ a little. A larger step back stays visible, so that a restore notices it. */
+export function timestampAfter(previousMs: number, wallMs: number): number {
+  return Math.max(0, wallMs, previousMs - wallMs <= clockToleranceMs ? previousMs : 0);
 }
 
 /**

@@ -17,6 +17,7 @@ import type { PeerEvents, PeerTransport } from '../peers/peer-transport.ts';
 import { type MemberOptions, openMember } from '../open-member.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
+import { defaultVersionPolicy } from '../options/version-policy.ts';
 import { defaultLimits } from '../testing/replica-cluster.ts';
 import { defaultCompactionPolicy, defaultTransferLimits } from '../options/snapshot-options.ts';
 import { silentLogger } from '../testing/silent-logger.ts';
@@ -95,6 +96,9 @@ async function memberToRepair(peersCluster: bigint, configuration = configuratio
     path: '/m1',
     identity,
     version: 'test',
+    versionPolicy: defaultVersionPolicy,
+    nilext: false,
+    health: { leaderPriority: 0 },
     raft: defaultRaftOptions({ id: memberId, electionTimeoutMs: 100, random: () => 0 }),
     tickMs: 10,
     founding: async () => null,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { type Chain, readCatalog } from '@quorate/backup/internal';
+import { type Chain, readCatalog } from '@quorate/backup';
 import { MemoryBucket } from '@quorate/backup/testing';
-import { type BackupReader, type ChainFilter, verifyChain } from '@quorate/backup/internal/reader';
+import { type BackupReader, type ChainFilter, verifyChain } from '@quorate/backup/reader';
 import type { CommandBody } from '@quorate/kv';
 import { PutRequest } from '@quorate/protocol';
 import type { BackupLimits, BackupOptions } from '../options/backup-options.ts';
@@ -15,6 +15,8 @@ export type BackedUpOptions = Partial<
   /** The content of the bucket, which another cluster may share. */
   readonly objects?: Map<string, Uint8Array>;
   readonly retentionMs?: number;
+  /** False begins the backup before the cluster version is raised, as in a cluster with old data. */
+  readonly isRaised?: boolean;
   readonly identity?: ReplicaClusterOptions['identity'];
   readonly limits?: Partial<BackupLimits>;
   readonly replicaLimits?: ReplicaClusterOptions['limits'];
@@ -65,6 +67,8 @@ export class BackedUpCluster extends ReplicaCluster {
     const cluster = new BackedUpCluster(options);
     for (const id of cluster.ids) await cluster.open(id);
     await cluster.lead(1);
+    if (options.isRaised !== false)
+      await cluster.clock.finish(cluster.member(1).clusterVersion.raiseBeforeServing(cluster.#call));
     await cluster.put();
     await cluster.shipped();
     return cluster;

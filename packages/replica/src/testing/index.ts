@@ -1,3 +1,3 @@
 export { ManualClock } from './manual-clock.ts';
-export { pong, testPeerCalls, type TransportsUnderTest } from './peer-call-contract.ts';
+export { pong, testPeerCalls } from './peer-call-contract.ts';
 export { silentLogger } from './silent-logger.ts';

@@ -7,7 +7,7 @@ import {
   type PeerRequest,
   type PeerResponse,
 } from '../peers/peer-call.ts';
-import { defaultPeerCallLimits } from '../peers/peer-calls.ts';
+import { peerCallLimits } from '../peers/peer-calls.ts';
 import type { PeerTransport } from '../peers/peer-transport.ts';
 import { ReplicaError } from '../replica-error.ts';
 import type { Call } from '../call.ts';
@@ -156,7 +156,7 @@ export function testPeerCalls(name: string, setUp: () => Promise<TransportsUnder
     });
 
     test('only so many calls may wait for one peer', async () => {
-      const { waitingMax } = defaultPeerCallLimits;
+      const { waitingMax } = peerCallLimits;
       const taken = takenWithoutAnswer();
       const outcomes = Array.from({ length: waitingMax }, () => ping());
       (await settled(ping())).assertFailed('overloaded');
@@ -165,7 +165,7 @@ export function testPeerCalls(name: string, setUp: () => Promise<TransportsUnder
     });
 
     test('only so many calls of one peer are answered at a time', async () => {
-      const { answeringMax, waitingMax } = defaultPeerCallLimits;
+      const { answeringMax, waitingMax } = peerCallLimits;
       const abort = new AbortController();
       const taken = takenWithoutAnswer();
       const abandoned = Array.from({ length: Math.min(answeringMax, waitingMax) }, () =>

@@ -1,5 +1,5 @@
-import { BackupError, type Bucket, readCatalog, type Sealer } from '@quorate/backup/internal';
-import { BackupReader, type BackupSource, type ChainFilter } from '@quorate/backup/internal/reader';
+import { BackupError, type Bucket, readCatalog, type Sealer } from '@quorate/backup';
+import { BackupReader, type BackupSource, type ChainFilter } from '@quorate/backup/reader';
 import { MemoryEngine } from '@quorate/kv';
 
 /** A sealer that only prefixes the content with one byte for the key, so it needs no thread and no randomness. */

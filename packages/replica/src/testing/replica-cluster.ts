@@ -139,7 +139,7 @@ export class ReplicaCluster implements AsyncDisposable {
       raft: { ...defaults, replication: replicationPreset(replication), ...raft },
       nilext: this.#options.nilext?.(Number(id)) ?? replication === 'nilext',
       tickMs: this.#options.tickMs ?? tickMs,
-      health: this.#options.health?.(Number(id)) ?? {},
+      health: this.#options.health?.(Number(id)) ?? { leaderPriority: 0 },
       backup: this.#options.backup?.(Number(id), this.clock),
       founding: async () => bootstrapConfiguration(this.ids),
       openStore: async () => Store.open(engine),
@@ -369,6 +369,8 @@ export const defaultLimits: ReplicaLimits = {
   inputQueueMax: 1000,
   applyLagMaxEntries: 5000,
   spaceQuotaBytes: 1024 * 1024 * 1024,
+  compactsAtQuota: true,
+  historyMaxVersions: Infinity,
 };
 
 function bootstrapConfiguration(ids: readonly MemberId[]): Configuration {

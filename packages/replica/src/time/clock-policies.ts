@@ -7,16 +7,16 @@
 import type { MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { AppliedBatch, Feature } from '../driver/feature.ts';
-import { type ClusterClock, type ClockOffsets, type Measurement, pingToleranceMs } from './cluster-clock.ts';
+import { type ClusterClock, type Measurement, pingToleranceMs } from './cluster-clock.ts';
 
 /** A lease's wall-clock time that is off by less than this is not worth a correcting log entry. */
 export const wallTimeToleranceMs = 2_000;
-/** How long a measurement is used for leases and backups, which need the wall-clock time with every write. */
-export const keptMs = 60_000;
+/** How long a measurement is used for leases, which need the wall-clock time with every write. */
+const keptMs = 60_000;
 /** One lost answer can split the wall-clock time. So the voters are asked again for so many election timeouts before a split counts. */
 const splitTimeouts = 2;
 /** A jump of the clock is distrusted for so long. */
-export const probationMs = 3_600_000;
+const probationMs = 3_600_000;
 
 /** The earliest and the latest time that a majority allows, in milliseconds since 1970. They are usually the same. */
 export type WallTimeRange = { readonly earliestMs: number; readonly latestMs: number };
@@ -146,11 +146,6 @@ export class ExpiryClock implements Feature {
     if (changeMs > wallTimeToleranceMs) this.#changes += 1;
     this.#driver.wake();
   }
-}
-
-/** The offset that converts monotonic time to wall-clock time for the time marks of revisions. */
-export function markOffsetMs({ highMs }: ClockOffsets): number {
-  return highMs;
 }
 
 /**

@@ -9,8 +9,6 @@ export const pingToleranceMs = 1_000;
 const suspensionMinMs = 2_000;
 /** The uptime is read again after this time, so that its drift does not add up to a suspension. */
 const uptimeKeptMs = 60_000;
-/** If the wall clock moves by more than this against the monotonic clock, it counts as having been set. */
-const steadyMs = 10;
 /** How often one measurement retries its pings. More would use up the calls that may wait for a hung peer. */
 const retriesMax = 10;
 
@@ -37,7 +35,6 @@ type Answer = {
  */
 export class ClusterClock implements Feature {
   readonly #driver: Driver;
-  #last: Measurement | null = null;
   #asking: Promise<Measurement | null> | null = null;
   /** Pings the voters that have not answered the measurement under way. */
   #retry: (() => void) | null = null;
@@ -69,15 +66,12 @@ export class ClusterClock implements Feature {
   }
 
   /**
-   * Asks the voters, unless the last measurement is younger than `maxAgeMs` and this host's clock was not set since.
+   * Asks the voters.
    * Concurrent callers share one measurement. Takes at most an election timeout. Null if no majority answers. Never
    * rejects.
    */
-  async measure(maxAgeMs = 0): Promise<Measurement | null> {
-    const last = this.#last;
-    const nowMs = this.#readClocks();
-    if (last !== null && nowMs - last.atMs < maxAgeMs && Math.abs(this.#ownMs - last.ownMs) < steadyMs)
-      return last;
+  async measure(): Promise<Measurement | null> {
+    this.#readClocks();
     this.#asking ??= this.#ask().finally(() => {
       this.#asking = null;
     });
@@ -146,7 +140,6 @@ export class ClusterClock implements Feature {
     const measurement = this.#judge(answers.values(), voters.length);
     // An answer from before a suspension would look like a clock that is behind.
     if (measurement?.suspendedMs !== suspendedMs) return null;
-    this.#last = measurement;
     return measurement;
   }
 

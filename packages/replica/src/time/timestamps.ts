@@ -1,5 +1,5 @@
-import { isTokenKey } from '@quorate/backup/internal';
-import { logClockOf, timestampsVersion, withTimestamp } from '@quorate/kv/internal';
+import { isTokenKey } from '@quorate/backup';
+import { logClockOf, timestampsVersion, withTimestamp } from '@quorate/kv';
 import type { MonotonicMs, Proposal } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature, Timestamper } from '../driver/feature.ts';
@@ -45,13 +45,13 @@ export class Timestamps implements Feature, Timestamper {
    * Whether the cluster version has timestamps. A new leader appends nothing while its log has an unapplied raise: see
    * `NilextMode.decidingIndex`.
    */
-  get isOn(): boolean {
+  get #isOn(): boolean {
     return this.#driver.store.versions.clusterVersion >= timestampsVersion;
   }
 
   /** Writes wait only for the first attempt to measure the time, so that failing pings do not block them. */
   get isReady(): boolean {
-    if (this.#hasAsked || !this.isOn || this.#driver.core.role !== 'leader') return true;
+    if (this.#hasAsked || !this.#isOn || this.#driver.core.role !== 'leader') return true;
     void this.#measure();
     return false;
   }
@@ -74,7 +74,7 @@ export class Timestamps implements Feature, Timestamper {
   stamp(proposals: readonly Proposal[]): readonly Proposal[] {
     const { core, store } = this.#driver;
     const { role, term, log } = core.state;
-    if (role.kind !== 'leader' || !this.isOn) return proposals;
+    if (role.kind !== 'leader' || !this.#isOn) return proposals;
     // Never stamp the token key's command: a backup leaves it out, and would lose the timestamp with it.
     const at = proposals.findIndex(({ data }) => !isTokenKey(data));
     const first = proposals[at];
@@ -97,7 +97,7 @@ export class Timestamps implements Feature, Timestamper {
 
   ticked(nowMs: MonotonicMs): void {
     this.nowMs();
-    if (nowMs >= this.#dueMs && this.#driver.core.leader !== null && this.isOn) void this.#measure();
+    if (nowMs >= this.#dueMs && this.#driver.core.leader !== null && this.#isOn) void this.#measure();
   }
 
   async #measure(): Promise<void> {

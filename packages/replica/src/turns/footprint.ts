@@ -1,6 +1,5 @@
 import { type Key, type KeyRange, toKey, toKeyRange } from '@quorate/kv';
-import type { TxnRequest } from '@quorate/protocol';
-import { tellEffects } from '@quorate/protocol/internal';
+import { tellEffects, type TxnRequest } from '@quorate/protocol';
 
 /** The keys on which a transaction depends, and those that it changes. */
 export class Footprint {

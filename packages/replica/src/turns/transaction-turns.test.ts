@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Compare, PutRequest } from '@quorate/protocol';
-import { holdMsFor } from '@quorate/protocol/internal';
+import { Compare, holdMsFor, PutRequest } from '@quorate/protocol';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { holdMaxMs, queuedMax, TransactionTurns } from './transaction-turns.ts';
 

@@ -1,5 +1,4 @@
-import type { TxnRequest } from '@quorate/protocol';
-import { holdMaxMs, runMsOf } from '@quorate/protocol/internal';
+import { holdMaxMs, runMsOf, type TxnRequest } from '@quorate/protocol';
 import type { Call } from '../call.ts';
 import type { AppliedBatch, Feature } from '../driver/feature.ts';
 import type { Clock, Timer } from '../ports.ts';

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { type CommandBody, encodeCommand } from '@quorate/kv';
-import { clusterVersionMax } from '@quorate/kv/internal';
+import { clusterVersionMax, type CommandBody, encodeCommand } from '@quorate/kv';
 import { PutRequest } from '@quorate/protocol';
 import { toMemberId } from '@quorate/raft';
-import { formatVersionMax } from '@quorate/storage/internal';
+import { formatVersionMax } from '@quorate/storage';
 import type { VersionPolicy } from '../options/version-policy.ts';
 import type { Replica } from '../replica.ts';
 import { ReplicaCluster } from '../testing/replica-cluster.ts';
@@ -76,6 +75,10 @@ class Releases implements AsyncDisposable {
     return this.finish(this.member(number).clusterVersion.raise(this.call));
   }
 
+  async startAt(number: number): Promise<void> {
+    return this.finish(this.member(number).clusterVersion.raiseBeforeServing(this.call));
+  }
+
   async openSessionAt(number: number): Promise<unknown> {
     return this.finish(this.member(number).sessions.open(0, this.call));
   }
@@ -97,20 +100,104 @@ describe('a new cluster', () => {
     await all.wait(50);
     const before = leader.status().lastIndex;
     await all.finish(
-      Promise.all([1, 2].map(async (each) => all.member(each).clusterVersion.raiseIfNew(all.call))),
+      Promise.all([1, 2].map(async (each) => all.member(each).clusterVersion.raiseBeforeServing(all.call))),
     );
-    assert.equal(leader.clusterVersion.current, 6);
+    assert.equal(leader.clusterVersion.current, 7);
     assert.equal(leader.status().lastIndex, before + 1);
   });
 
-  for (const [why, policy] of [
-    ['is old', { max: 1 }],
-    ['holds it back', { isHeld: true }],
-  ] as const) {
-    test(`keeps the lowest version if an initial member ${why}`, async () => {
-      await using all = await Releases.start({}, {}, policy);
-      await assert.rejects(all.openSessionAt(1), { code: 'cluster-version-too-low' });
-      assert.deepEqual(all.versions, [1, 1, 1]);
+  test('does not serve if an initial member is old', async () => {
+    await using all = await Releases.start({}, {}, { max: 5 });
+    await assert.rejects(all.startAt(1), { code: 'cannot-raise-version', message: /m3 runs .*upgrade it/ });
+    assert.deepEqual(all.versions, [1, 1, 1]);
+  });
+
+  test('stays at version 6 if a member holds a later one back', async () => {
+    await using all = await Releases.start({ max: 7 }, { max: 7 }, { max: 7, isHeld: true });
+    for (const number of [1, 2, 3]) await all.startAt(number);
+    await all.wait(3 * delayMs);
+    assert.deepEqual(all.versions, [6, 6, 6]);
+    assert.equal(all.member(1).store.times.hasDefaultRetention, true);
+  });
+
+  test('stays at version 6 while an older process may take over a follower', async () => {
+    let older: string | null = '1.x in process 7';
+    await using all = await Releases.start({ max: 7 }, { max: 7 }, { max: 7, olderSuccessor: () => older });
+    for (const number of [1, 2, 3]) await all.startAt(number);
+    await all.wait(3 * delayMs);
+    assert.deepEqual(all.versions, [6, 6, 6]);
+    older = null;
+    await all.wait(3 * delayMs);
+    assert.deepEqual(all.versions, [7, 7, 7]);
+  });
+
+  test('keeps the version 6 of restored data until the delay has passed', async () => {
+    await using all = await Releases.start({ max: 6 }, { max: 6 }, { max: 6 });
+    // No member publishes itself here, as in a cluster that was just restored.
+    await all.startAt(1);
+    for (const number of [1, 2, 3]) await all.run(number, {});
+    for (const number of [1, 2, 3]) await all.startAt(number);
+    assert.deepEqual(all.versions, [6, 6, 6]);
+    await all.wait(3 * delayMs);
+    assert.deepEqual(all.versions, [7, 7, 7]);
+  });
+});
+
+describe('a member that is about to serve old data', () => {
+  for (const isHeld of [false, true]) {
+    test(`raises it to exactly 6, ${isHeld ? 'despite the hold' : 'without the delay'}`, async () => {
+      const policy = { max: 7, isHeld, delayMs: 3_600_000 };
+      await using all = await Releases.upgraded(policy, policy, policy);
+      await Promise.all([1, 2, 3].map(async (number) => all.startAt(number)));
+      await all.run(2, policy);
+      await all.startAt(2);
+      await all.wait(3 * delayMs);
+      assert.deepEqual(all.formats, [6, 6, 6]);
+      assert.equal(await all.raiseAt(1), 7);
+    });
+  }
+
+  test('leaves a later version to the delay', async () => {
+    await using all = await Releases.upgraded({ max: 7 }, { max: 7 }, { max: 7 });
+    await all.startAt(1);
+    assert.equal(all.member(1).clusterVersion.current, 6);
+    await all.wait(3 * delayMs);
+    assert.deepEqual(all.formats, [7, 7, 7]);
+  });
+
+  test('has it raised by a leader of 1.x, which does so only on request', async () => {
+    const policy = { max: 6, isHeld: true };
+    await using all = await Releases.upgraded(policy, policy, policy);
+    const { memberId } = (await all.cluster.awaitLeader()).status();
+    const events = all.cluster.eventsOf(memberId);
+    const asked = events.asked.bind(events);
+    events.asked = async (from, request) =>
+      request.onlyIfNew === true ? { type: 'raise-version' } : asked(from, request);
+    const follower = (Number(memberId) % 3) + 1;
+    await all.startAt(follower);
+    assert.equal(all.member(follower).clusterVersion.current, 6);
+  });
+
+  for (const remedy of ['starts', 'is removed']) {
+    test(`names a missing member, and serves when that ${remedy}`, async () => {
+      await using all = await Releases.upgraded({}, {}, {});
+      const id = toMemberId(3n);
+      await all.cluster.stop(id);
+      await all.cluster.awaitLeader();
+      for (const number of [1, 2]) {
+        await assert.rejects(all.startAt(number), { code: 'cannot-raise-version' });
+        assert.equal(all.member(number).clusterVersion.isServed, false);
+        assert.equal(
+          all.member(number).clusterVersion.obstacle,
+          'this member serves only at cluster version 6 or higher, but the cluster version stays: m3 does not answer, so start or remove it',
+        );
+      }
+      if (remedy === 'starts') await all.cluster.open(id);
+      else await all.finish(all.member(1).changeMembership([{ kind: 'remove', id }], all.call));
+      await all.startAt(1);
+      await all.wait(100);
+      for (const { clusterVersion } of [all.member(1), all.member(2)])
+        assert.deepEqual([clusterVersion.isServed, clusterVersion.obstacle], [true, null]);
     });
   }
 });
@@ -123,29 +210,13 @@ describe('a cluster with an old member', () => {
     const before = leader.status().lastIndex;
     const session = { session: 5n, sequence: 1, firstIncomplete: 1, nonce: 0 };
     const author = { user: 'ada', revision: 1 };
-    await assert.rejects(all.openSessionAt(1), { code: 'cluster-version-too-low' });
-    await assert.rejects(all.finish(all.member(1).propose(put, { ...all.call, session })), {
-      code: 'session-expired',
-    });
-    await assert.rejects(all.finish(all.member(1).propose(put, { ...all.call, author })), {
-      code: 'cluster-version-too-low',
-    });
+    const refusal = { code: 'cannot-raise-version' };
+    await assert.rejects(all.openSessionAt(1), refusal);
+    await assert.rejects(all.finish(all.member(1).propose(put, { ...all.call, session })), refusal);
+    await assert.rejects(all.finish(all.member(1).propose(put, { ...all.call, author })), refusal);
     assert.equal(leader.status().lastIndex, before);
     await all.finish(all.member(1).propose(put, all.call));
     assert.deepEqual(all.formats, [2, 2, 2]);
-  });
-
-  test('gets no batch from members that are upgraded with the mode nilext', async () => {
-    const versionPolicy = (member: number) => ({ max: member === 3 ? 1 : 5 });
-    await using cluster = await ReplicaCluster.start({ members: 3, replication: 'nilext', versionPolicy });
-    const leader = await cluster.awaitLeader();
-    await cluster.clock.finish(leader.propose(put, { deadlineMs: Infinity }));
-    const session = { session: 5n, sequence: 1, firstIncomplete: 1, nonce: 0 };
-    const write = { timestamp: 1, write: { session, operation: put, author: undefined } };
-    const { acknowledged } = await cluster.clock.finish(leader.fastWrites.record(cluster.ids, [write]));
-    await cluster.clock.advance(100);
-    assert.deepEqual(acknowledged, []);
-    assert.equal(leader.store.versions.clusterVersion, 1, 'the log has no command of version 2');
   });
 
   test('serves in the mode nilext if a new leader gets the durability logs after it has applied its log', async () => {
@@ -175,15 +246,6 @@ describe('a cluster with an old member', () => {
     await all.finish(all.member(1).changeMembership([add], all.call));
     await assert.rejects(all.raiseAt(2), { code: 'cannot-raise-version', message: /m4 does not answer/ });
   });
-
-  test('has version 2 without a raise once a member of that release has used it', async () => {
-    await using all = await Releases.upgraded({}, {}, { max: 2 });
-    await all.openSessionAt(3);
-    await all.openSessionAt(1);
-    await all.wait(3 * delayMs);
-    assert.deepEqual(all.versions, [2, 2, 2]);
-    assert.deepEqual(all.formats, [2, 2, 2]);
-  });
 });
 
 describe('an upgraded cluster', () => {
@@ -192,10 +254,10 @@ describe('an upgraded cluster', () => {
     await all.wait(delayMs - 100);
     assert.deepEqual(all.versions, [1, 1, 1]);
     await all.wait(2 * delayMs);
-    assert.deepEqual(all.versions, [6, 6, 6]);
-    assert.deepEqual(all.formats, [6, 6, 6]);
+    assert.deepEqual(all.versions, [7, 7, 7]);
+    assert.deepEqual(all.formats, [7, 7, 7]);
     await all.run(2, {});
-    assert.equal(all.member(2).directory.formatVersion, 6);
+    assert.equal(all.member(2).directory.formatVersion, 7);
   });
 
   test('of version 3 keeps it until its last member is upgraded', async () => {
@@ -207,7 +269,7 @@ describe('an upgraded cluster', () => {
     assert.deepEqual(all.formats, [3, 3, 3]);
     await all.run(3, {});
     await all.wait(3 * delayMs);
-    assert.deepEqual(all.formats, [6, 6, 6]);
+    assert.deepEqual(all.formats, [7, 7, 7]);
   });
 
   test('forgets the announcement of a member that goes back', async () => {
@@ -224,8 +286,8 @@ describe('an upgraded cluster', () => {
       await using all = await Releases.upgraded(...[0, 1, 2].map((each) => ({ isHeld: each === holder })));
       await all.wait(3 * delayMs);
       assert.deepEqual(all.versions, [1, 1, 1]);
-      assert.equal(await all.raiseAt(1), 6);
-      assert.equal(await all.raiseAt(2), 6);
+      assert.equal(await all.raiseAt(1), 7);
+      assert.equal(await all.raiseAt(2), 7);
     });
   }
 
@@ -266,7 +328,7 @@ describe('an upgraded cluster', () => {
     assert.equal(leader.status().lastIndex, lastIndex + 1);
     events.receive = receive;
     for (const message of late) receive(message);
-    assert.equal(await all.finish(raised), 6);
+    assert.equal(await all.finish(raised), 7);
     assert.equal((await all.finish(added)).added.length, 1);
   });
 

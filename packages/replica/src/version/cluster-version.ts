@@ -1,17 +1,16 @@
-import { type CommandBody, StoreError } from '@quorate/kv';
-import { versionOfCommand, versionOfKind } from '@quorate/kv/internal';
+import { type CommandBody, versionOfCommand } from '@quorate/kv';
 import type { Input, MonotonicMs } from '@quorate/raft';
 import type { DataDirectory } from '@quorate/storage';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
-import type { Feature, PeerAnswers } from '../driver/feature.ts';
+import { type Feature, noKeys, type PeerAnswers } from '../driver/feature.ts';
 import { leaderFailure } from '../membership/leader-failure.ts';
-import { defaultVersionPolicy, type VersionPolicy } from '../options/version-policy.ts';
+import { servedVersionMin, type VersionPolicy } from '../options/version-policy.ts';
 import { Pauses } from '../pauses.ts';
 import { PeerCallError } from '../peers/peer-call.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { askMemberVersions, type MemberVersion, pingAnswer } from './member-versions.ts';
-import { type AwaitedRaise, VersionRaiser } from './version-raiser.ts';
+import { VersionRaiser } from './version-raiser.ts';
 
 /**
  * The version of the cluster (DESIGN.md, "The cluster version"). It keeps commands of a higher version out of the log, has
@@ -21,7 +20,7 @@ export class ClusterVersion implements Feature {
   readonly answers: PeerAnswers = {
     ping: async () => pingAnswer(this.#driver),
     'raise-version': async ({ onlyIfNew }, _from, call) => {
-      await this.#raiser.raise(onlyIfNew ? 'new-cluster' : 'request', call);
+      await this.#raiser.raise(onlyIfNew ? 'start' : 'request', call);
       return { type: 'raise-version' };
     },
   };
@@ -29,27 +28,31 @@ export class ClusterVersion implements Feature {
   readonly #driver: Driver;
   readonly #raiser: VersionRaiser;
   readonly #pauses: Pauses;
-  readonly #lowest: number;
   /** The write of a new format to the data directory, while it runs. */
   #marking: Promise<void> | null = null;
+  #obstacle: string | null = null;
+  #isServed = false;
 
-  /** `hasNilextWrites`: whether the durability log has writes, which only a cluster of version 2 or higher takes. */
-  constructor(driver: Driver, hasNilextWrites: boolean, alarm: AwaitedRaise) {
+  constructor(driver: Driver) {
     this.#driver = driver;
-    this.policy = driver.options.versionPolicy ?? defaultVersionPolicy;
-    this.#raiser = new VersionRaiser(driver, this.policy, alarm);
+    this.policy = driver.options.versionPolicy;
+    this.#raiser = new VersionRaiser(driver, this.policy);
     this.#pauses = new Pauses(driver.clock);
-    this.#lowest = this.policy.max === 2 || hasNilextWrites ? 2 : 1;
   }
 
   /** The cluster version, as far as this member has applied the log. */
   get current(): number {
-    return Math.max(this.#driver.store.versions.clusterVersion, this.#lowest);
+    return this.#driver.store.versions.clusterVersion;
   }
 
-  /** Whether this member knows that commands of this kind may be proposed. */
-  allows(kind: CommandBody['$case']): boolean {
-    return versionOfKind[kind] <= this.current;
+  /** Whether this member has applied a version at which it serves clients. A version never falls. */
+  get isServed(): boolean {
+    return (this.#isServed ||= !this.#raiser.isBelowServed);
+  }
+
+  /** Why this member cannot serve, if other members prevent the raise that it needs. Otherwise null. */
+  get obstacle(): string | null {
+    return this.#obstacle;
   }
 
   /** See `askMemberVersions`. */
@@ -65,24 +68,28 @@ export class ClusterVersion implements Feature {
   async raise(call: Call): Promise<number> {
     const { store } = this.#driver;
     const before = store.versions.formatVersion;
-    if (!this.#raiser.isDone) await this.#askLeader(false, call);
-    await this.#driver.linearize(call, () => []);
+    if (!this.#raiser.isDone) await this.#askLeader('request', call);
+    await this.#driver.linearize(call, noKeys);
     if (this.#raiser.isDone || store.versions.formatVersion > before) return this.current;
-    const { leader } = this.#driver.core;
-    const name = leader === null ? 'the leader' : this.#driver.nameOf(leader);
-    throw new ReplicaError(
-      'cannot-raise-version',
-      `the cluster version stays: ${name} runs an earlier release, so upgrade it`,
-    );
+    throw this.#oldLeader();
   }
 
   /**
-   * Has the leader raise the version if the cluster is new, and give a restored or recovered cluster its history id.
-   * Call it before this member publishes itself, after which the cluster is no longer new. Rejects with a ReplicaError.
+   * Has the leader raise a version below `servedVersionMin` to that one, or to the highest if the cluster is new, and
+   * give a restored or recovered cluster its history id. Resolves when this member may serve. Call it before this
+   * member publishes itself, after which the cluster is no longer new. Rejects with a ReplicaError. After
+   * `cannot-raise-version`, `obstacle` names the members in the way.
    */
-  async raiseIfNew(call: Call): Promise<void> {
-    const mayBeNew = !this.#raiser.isDone && this.#driver.store.memberAttributes().size === 0;
-    if (mayBeNew || this.#raiser.lacksHistoryId) await this.#askLeader(true, call);
+  async raiseBeforeServing(call: Call): Promise<void> {
+    const raiser = this.#raiser;
+    if (!raiser.isBelowServed && !raiser.lacksHistoryId) return;
+    try {
+      await this.#askLeader('start', call);
+      if (raiser.isBelowServed) throw this.#oldLeader();
+    } catch (error) {
+      if (error instanceof ReplicaError && error.code === 'cannot-raise-version') this.#setObstacle(error);
+      throw error;
+    }
   }
 
   prepares(body: CommandBody, call: Call): Promise<void> | null {
@@ -100,8 +107,12 @@ export class ClusterVersion implements Feature {
   turn(): void {
     const { store, options } = this.#driver;
     const { formatVersion } = store.versions;
-    const directory = options.data?.directory;
-    if (directory === undefined || formatVersion <= directory.formatVersion) return;
+    if (this.#obstacle !== null && this.isServed) {
+      this.#obstacle = null;
+      this.#driver.logger.info({ resolved: 'cluster version' }, 'no longer waits for the cluster version');
+    }
+    const directory = options.data.directory;
+    if (formatVersion <= directory.formatVersion) return;
     this.#marking ??= this.#mark(directory, formatVersion);
   }
 
@@ -124,28 +135,48 @@ export class ClusterVersion implements Feature {
 
   /** This member may not have applied the raise yet. So it catches up before it refuses a command. */
   async #catchUp(body: CommandBody, call: Call): Promise<void> {
-    await this.raiseIfNew(call);
+    await this.raiseBeforeServing(call);
     await this.#driver.linearize(call, () => []);
     const needed = versionOfCommand(body, call);
     if (needed <= this.current) return;
-    // A cluster of version 1 has no client sessions, so the caller's session does not exist.
-    if (call.session !== undefined && this.current === 1) throw new StoreError('session-expired');
     throw new ReplicaError(
       'cluster-version-too-low',
       `this needs the cluster version ${needed}, and the cluster has ${this.current}`,
     );
   }
 
-  async #askLeader(onlyIfNew: boolean, call: Call): Promise<void> {
+  #setObstacle({ message }: ReplicaError): void {
+    const obstacle = `this member serves only at cluster version ${servedVersionMin} or higher, but ${message}`;
+    if (this.isServed || obstacle === this.#obstacle) return;
+    this.#obstacle = obstacle;
+    this.#driver.logger.warn({ standing: 'cluster version' }, obstacle);
+  }
+
+  #oldLeader(): ReplicaError {
+    const { leader } = this.#driver.core;
+    const name = leader === null ? 'the leader' : this.#driver.nameOf(leader);
+    return new ReplicaError(
+      'cannot-raise-version',
+      `the cluster version stays: ${name} runs an earlier release, so upgrade it`,
+    );
+  }
+
+  async #askLeader(reason: 'request' | 'start', call: Call): Promise<void> {
     const { core, memberId, options } = this.#driver;
     for (;;) {
       this.#driver.checkCall(call);
-      const { leader } = core;
+      const { leader, term } = core;
       try {
-        if (leader === memberId) return await this.#raiser.raise(onlyIfNew ? 'new-cluster' : 'request', call);
+        if (leader === memberId) return await this.#raiser.raise(reason, call);
         if (leader !== null) {
-          await this.#driver.callPeer(leader, { type: 'raise-version', onlyIfNew }, call);
-          return;
+          await this.#driver.callPeer(leader, { type: 'raise-version', onlyIfNew: reason === 'start' }, call);
+          if (reason === 'request' || !this.#raiser.isBelowServed) return;
+          await this.#driver.catchUp(call);
+          if (!this.#raiser.isBelowServed) return;
+          if (core.term !== term) continue;
+          // A leader of 1.x raises a held or used cluster only on request. It knows no version above 6.
+          await this.#driver.callPeer(leader, { type: 'raise-version', onlyIfNew: false }, call);
+          return await this.#driver.catchUp(call);
         }
       } catch (error) {
         // A leader of an earlier release raises nothing.

@@ -1,8 +1,7 @@
-import { firstRaisedVersion } from '@quorate/kv/internal';
 import { type MemberId, membersOf } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
-import { defaultVersionPolicy } from '../options/version-policy.ts';
+import { servedVersionMin } from '../options/version-policy.ts';
 import { PeerCallError, type ResponseTo } from '../peers/peer-call.ts';
 
 /** What a running member announces. */
@@ -20,13 +19,18 @@ export type MemberVersion = { readonly id: MemberId; readonly announced: Announc
 
 type Ping = ResponseTo<{ readonly type: 'ping' }>;
 
-/** This member's answer to a ping. */
-export function pingAnswer({ clock, options }: Driver): Ping {
-  const { max, isHeld } = options.versionPolicy ?? defaultVersionPolicy;
-  const answer: Ping = { type: 'ping', wallMs: Math.floor(clock.wallMs()), version: options.version };
-  return max < firstRaisedVersion
-    ? answer
-    : { ...answer, clusterVersionMax: max, holdsClusterVersion: isHeld };
+/** This member's answer to a ping. It speaks for an older successor, which might not open the data after a raise. */
+export function pingAnswer({ clock, options, store }: Driver): Ping {
+  const { max, isHeld, olderSuccessor } = options.versionPolicy;
+  const older = olderSuccessor?.() ?? null;
+  const wallMs = Math.floor(clock.wallMs());
+  return {
+    type: 'ping',
+    wallMs,
+    version: older ?? options.version,
+    clusterVersionMax: older === null ? max : Math.max(store.versions.formatVersion, servedVersionMin),
+    holdsClusterVersion: isHeld,
+  };
 }
 
 /**

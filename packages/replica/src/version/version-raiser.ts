@@ -1,10 +1,9 @@
-import { encodeCommand, thisMember } from '@quorate/kv';
-import { firstRaisedVersion, historyIdVersion, versionOfKind } from '@quorate/kv/internal';
+import { encodeCommand, firstRaisedVersion, historyIdVersion, thisMember, versionOfKind } from '@quorate/kv';
 import { type MonotonicMs, type Term, toLogIndex } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
 import { appliedTimeline } from '../identity/own-timeline.ts';
-import type { VersionPolicy } from '../options/version-policy.ts';
+import { servedVersionMin, type VersionPolicy } from '../options/version-policy.ts';
 import { randomId } from '../random-id.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { askMemberVersions, type MemberVersion } from './member-versions.ts';
@@ -13,17 +12,14 @@ import { askMemberVersions, type MemberVersion } from './member-versions.ts';
  * Why the leader checks whether to raise the version.
  *
  * - `request`: somebody asks for the raise. That overrides members that hold the version back.
- * - `new-cluster`: a cluster in which no member has published itself has never served, so it needs no way to downgrade.
- *   Initial members that do not answer do not count: if they come later and are too old, they are refused.
+ * - `start`: a member is about to serve. A cluster below `servedVersionMin` is raised to exactly that version, even if
+ *   it is held. A cluster in which no member has published itself has never served, so it needs no way to downgrade,
+ *   and gets the highest version unless it is held. Initial members that do not answer do not count then: if they come
+ *   later and are too old, they are refused. A cluster that is restored or recovered from another Quorate cluster is
+ *   raised no further than its source would be, so that it can roll back in the same way.
  * - `time`: the leader checks periodically, and raises the version if nothing has blocked the raise for `delayMs`.
  */
-export type RaiseReason = 'request' | 'new-cluster' | 'time';
-
-/**
- * The alarm STALE. If the alarm needs a higher version, the leader skips the delay, during which the cluster would
- * serve stale data.
- */
-export type AwaitedRaise = { readonly awaitsRaise: boolean };
+export type RaiseReason = 'request' | 'start' | 'time';
 
 /** The longest time between two checks by a leader whose release understands a higher version, in milliseconds. */
 const checkIntervalMaxMs = 10_000;
@@ -32,7 +28,6 @@ const checkIntervalMaxMs = 10_000;
 export class VersionRaiser {
   readonly #driver: Driver;
   readonly #policy: VersionPolicy;
-  readonly #alarm: AwaitedRaise;
   /** Since when this leader has seen nothing that blocks a raise. */
   #possibleSince: { readonly term: Term; readonly ms: MonotonicMs } | null = null;
   #nextCheckMs: MonotonicMs;
@@ -41,8 +36,7 @@ export class VersionRaiser {
   /** Resolved by the next tick or applied batch, if somebody waits. */
   #progress: PromiseWithResolvers<void> | null = null;
 
-  constructor(driver: Driver, policy: VersionPolicy, alarm: AwaitedRaise) {
-    this.#alarm = alarm;
+  constructor(driver: Driver, policy: VersionPolicy) {
     this.#driver = driver;
     this.#policy = policy;
     this.#nextCheckMs = driver.clock.monotonicMs() + this.#checkIntervalMs;
@@ -51,6 +45,16 @@ export class VersionRaiser {
   /** Whether the cluster has the highest version to which this release can raise it. */
   get isDone(): boolean {
     return this.#next > this.#policy.max;
+  }
+
+  /** Whether the cluster's version, as far as this member has applied the log, is too low to serve clients. */
+  get isBelowServed(): boolean {
+    return this.#driver.store.versions.formatVersion < this.#served;
+  }
+
+  /** Whether no member has published itself, as far as this member has applied the log. */
+  get isNew(): boolean {
+    return this.#driver.store.memberAttributes().size === 0;
   }
 
   /** Whether the cluster has a version with history ids and no id of its own, because it was just restored or recovered. */
@@ -71,42 +75,48 @@ export class VersionRaiser {
 
   /**
    * Raises the version if the reason suffices, and resolves when that is applied here. Rejects with `not-leader`, after
-   * which the next leader may be asked, or with another ReplicaError. A `request` rejects with `cannot-raise-version`.
+   * which the next leader may be asked, or with another ReplicaError. Rejects with `cannot-raise-version` if a member
+   * prevents a raise that was requested, or that the members need to serve.
    */
   async raise(reason: RaiseReason, call: Call): Promise<void> {
     const { core, store } = this.#driver;
     const { term } = core;
     this.#checkLeads(term);
-    await (reason === 'time' ? this.#driver.catchUp(call) : this.#driver.linearize(call, () => []));
+    await (reason === 'request' ? this.#driver.linearize(call, () => []) : this.#driver.catchUp(call));
     if (this.lacksHistoryId) {
       this.#checkLeads(term);
       await this.#append(store.versions.formatVersion, term, false, call);
     }
-    if (this.isDone || (reason === 'new-cluster' && store.memberAttributes().size > 0)) return;
+    if (!this.#isWanted(reason)) return;
     const configuration = core.configurations.at(-1);
     const asked = await askMemberVersions(this.#driver, call);
     this.#driver.checkCall(call);
     this.#checkLeads(term);
-    if (this.isDone) return;
+    if (!this.#isWanted(reason)) return;
     if (core.configurations.at(-1) !== configuration) {
       throw new ReplicaError(
         'change-running',
         'the members changed while they were asked for their versions',
       );
     }
-    const members = reason === 'new-cluster' ? asked.filter(({ announced }) => announced !== null) : asked;
-    const obstacles = members.flatMap((member) => this.#obstacle(member, reason) ?? []);
-    if (obstacles.length > 0) {
-      this.#possibleSince = null;
-      if (reason !== 'request') return;
+    const isNew = reason === 'start' && this.isNew;
+    const isForced = reason === 'start';
+    const members = isNew ? asked.filter(({ announced }) => announced !== null) : asked;
+    const isHeld = reason !== 'request' && members.some(({ announced }) => announced?.isHolding === true);
+    const obstacles = members.flatMap((member) => this.#obstacle(member) ?? []);
+    if (obstacles.length > 0 && (reason === 'request' || isForced))
       throw new ReplicaError('cannot-raise-version', `the cluster version stays: ${obstacles.join('; ')}`);
+    if (obstacles.length > 0 || (isHeld && !isForced)) {
+      this.#possibleSince = null;
+      return;
     }
-    const version = Math.min(...members.map(({ announced }) => announced?.versionMax ?? 1));
-    if (reason === 'time' && !this.#alarm.awaitsRaise && !this.#hasWaited(term, version)) return;
+    const highest = Math.min(...members.map(({ announced }) => announced?.versionMax ?? 1));
+    const hasSource = this.#driver.options.data.directory.identity.origin !== undefined;
+    const version = isForced && (isHeld || !isNew || hasSource) ? this.#served : highest;
+    if (reason === 'time' && !this.#hasWaited(term, version)) return;
     // A restored or migrated cluster is new too, but it has a history that its operator may rely on, so it gets no
     // default retention.
-    const isBootstrapped =
-      reason === 'new-cluster' && store.revision === 1 && version >= versionOfKind.markTimes;
+    const isBootstrapped = isNew && store.revision === 1 && version >= versionOfKind.markTimes;
     await this.#append(version, term, isBootstrapped, call);
   }
 
@@ -125,7 +135,15 @@ export class VersionRaiser {
 
   /** The lowest version to which the cluster can be raised. */
   get #next(): number {
-    return Math.max(this.#driver.store.versions.formatVersion + 1, firstRaisedVersion);
+    return Math.max(this.#driver.store.versions.formatVersion + 1, firstRaisedVersion, this.#served);
+  }
+
+  get #served(): number {
+    return Math.min(servedVersionMin, this.#policy.max);
+  }
+
+  #isWanted(reason: RaiseReason): boolean {
+    return !this.isDone && (reason !== 'start' || this.isBelowServed);
   }
 
   get #checkIntervalMs(): number {
@@ -143,11 +161,12 @@ export class VersionRaiser {
     this.#nextCheckMs = nowMs + this.#checkIntervalMs;
   }
 
-  #obstacle({ id, announced }: MemberVersion, reason: RaiseReason): string | null {
+  #obstacle({ id, announced }: MemberVersion): string | null {
     const name = this.#driver.nameOf(id);
     if (announced === null) return `${name} does not answer, so start or remove it`;
-    if (announced.versionMax < this.#next) return `${name} runs release ${announced.release}, so upgrade it`;
-    return announced.isHolding && reason !== 'request' ? `${name} holds it back` : null;
+    return announced.versionMax < this.#next
+      ? `${name} runs release ${announced.release}, so upgrade it`
+      : null;
   }
 
   #hasWaited(term: Term, version: number): boolean {
@@ -179,7 +198,7 @@ export class VersionRaiser {
       $case: 'raiseVersion',
       raiseVersion: {
         version,
-        isNilext: options.nilext === true,
+        isNilext: options.nilext,
         ...(isBootstrapped && { hasDefaultRetention: true }),
         ...(startsTimeline && { historyStart: { id: randomId(random), clusterId, index: lastIndex + 1 } }),
       },

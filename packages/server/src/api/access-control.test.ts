@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { test } from 'node:test';
-import { AccessControl, declarations, methodDescriptions, StreamContext } from '@quorate/api/internal';
+import { AccessControl, declarations, methodDescriptions, StreamContext } from '@quorate/api';
 import { SoloMember } from '@quorate/api/testing';
 import {
   type Author,

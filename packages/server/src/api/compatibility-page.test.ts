@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { methodDescriptions } from '@quorate/api/internal';
+import { methodDescriptions } from '@quorate/api';
 
 const page = readFileSync(new URL('../../../../docs/reference/compatibility.md', import.meta.url), 'utf8');
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { auditLine } from '@quorate/api/internal';
+import { auditLine } from '@quorate/api';
 import {
   auth,
   IncrementRequest,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listQueues } from '@quorate/api/internal';
+import { listQueues } from '@quorate/api';
 import { SoloMember } from '@quorate/api/testing';
 import { auth as authMessages, AuthUserAddRequest, PutRequest } from '@quorate/protocol';
 import { SystemClock } from '../platform/system-clock.ts';

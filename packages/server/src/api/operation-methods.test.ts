@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { subjectOf } from '@quorate/api/internal';
+import { subjectOf } from '@quorate/api';
 import {
   DeleteRangeRequest,
   type Operation,

@@ -4,7 +4,7 @@ import { RecordingLogger, SoloMember } from '@quorate/api/testing';
 import { ReplicaError } from '@quorate/replica';
 import { ManualClock } from '@quorate/replica/testing';
 import { StorageError } from '@quorate/storage';
-import { Publication } from '@quorate/api/internal';
+import { Publication } from '@quorate/api';
 import { until } from '../testing/until.ts';
 
 const clientUrls = ['http://10.0.0.1:2379'];
@@ -17,7 +17,7 @@ function publish(
 ): Publication {
   // Its cluster has a version, and its directory is marked already.
   const started = Object.assign(member, {
-    clusterVersion: { ...member.clusterVersion, raiseIfNew: async () => undefined },
+    clusterVersion: { ...member.clusterVersion, raiseBeforeServing: async () => undefined },
     directory: {
       identity: { clusterId: 1n, memberId: member.id, name: 'n1' },
       changeIdentity: async () => assert.fail('the identity stays'),

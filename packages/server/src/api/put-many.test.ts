@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { subjectOf } from '@quorate/api/internal';
+import { subjectOf } from '@quorate/api';
 import {
   OperationBatch,
   OperationMethod,

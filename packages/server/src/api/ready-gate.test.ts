@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ApiError, type IncomingCall, ReadyGate, StreamContext } from '@quorate/api/internal';
+import { ApiError, type IncomingCall, ReadyGate, StreamContext } from '@quorate/api';
 import {
   healthService,
   kvService,

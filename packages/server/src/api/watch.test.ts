@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { declarations } from '@quorate/api/internal';
+import { declarations } from '@quorate/api';
 import { status } from '@grpc/grpc-js';
 import {
   CompactionRequest,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
-import { declarations, storeErrors } from '@quorate/api/internal';
+import { declarations, storeErrors } from '@quorate/api';
 
 const protoFolder = 'packages/protocol/proto/quorate/';
 const root = new URL('../../../../', import.meta.url);
@@ -38,7 +38,8 @@ function methodTable(): string {
       const method = declared.get(path);
       assert(method !== undefined, `no .proto file has ${path}`);
       const notes = [
-        method.comment,
+        // The first sentence. The linked file has the rest.
+        method.comment.replace(/(?<=\.) .*/, ''),
         requestStream ? 'A stream in both directions.' : '',
         access.needs === 'root' ? 'Needs the role `root`.' : '',
         route === undefined ? '' : `JSON: \`${route}\``,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PasswordHashes } from '@quorate/api/internal';
+import { PasswordHashes } from '@quorate/api';
 import { BcryptThreads } from './bcrypt-threads.ts';
 
 /** Passwords with the hashes that etcd 3.4 and 3.7 stored for them, with `--bcrypt-cost 4`. */

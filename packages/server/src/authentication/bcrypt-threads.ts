@@ -1,5 +1,5 @@
 import type { Worker } from 'node:worker_threads';
-import type { Bcrypt, BcryptTask } from '@quorate/api/internal';
+import type { Bcrypt, BcryptTask } from '@quorate/api';
 import { ReplicaError } from '@quorate/replica';
 
 /**

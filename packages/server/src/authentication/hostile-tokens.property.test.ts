@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { SimpleTokens, type Tokens } from '@quorate/api/internal';
+import { SimpleTokens, type Tokens } from '@quorate/api';
 import { ManualClock } from '@quorate/replica/testing';
 import fc from 'fast-check';
 import { anyCharacter } from '@quorate/protocol/testing';

@@ -1,8 +1,7 @@
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { advice, decodeTextFile, pemBlocks, PemError, pemText, setting } from '@quorate/protocol/internal';
-import { messageOf } from '@quorate/protocol/internal/realms';
-import type { Logger } from '@quorate/replica';
+import { advice, pemBlocks, PemError, pemText, setting } from '@quorate/text';
+import { messageOf } from '@quorate/protocol/realms';
 import type { AuthToken } from '../configuration/auth-token.ts';
 import { ServerError } from '../server-error.ts';
 
@@ -16,21 +15,12 @@ export type JwtKeys = { readonly signing: JwtKey | null; readonly verifying: Jwt
  * Reads the key files. As in etcd, the HMAC secret is the whole private key file, including a trailing newline. Rejects
  * with a ServerError, `unusable-token-key`.
  */
-export async function readJwtKeys(
-  setting: AuthToken & { readonly kind: 'jwt' },
-  logger?: Logger,
-): Promise<JwtKeys> {
+export async function readJwtKeys(setting: AuthToken & { readonly kind: 'jwt' }): Promise<JwtKeys> {
   const { signMethod, publicKeyFile, privateKeyFile } = setting;
   if (signMethod.startsWith('HS')) {
     const secret = await readKey(privateKeyFile, (bytes) => bytes);
     if (secret === null || secret.length === 0) {
       throw unusableTokenKey(`${privateKeyFile} is empty; put a random secret into it`);
-    }
-    if (hasAdditionsOfEditor(secret)) {
-      logger?.warn(
-        { file: privateKeyFile, standing: 'auth-token' },
-        `${privateKeyFile} has a byte order mark, CR, an empty last line or UTF-16, which is part of the secret; all members and issuers of tokens need exactly these bytes`,
-      );
     }
     return { signing: secret, verifying: secret };
   }
@@ -39,12 +29,6 @@ export async function readJwtKeys(
   if (verifying !== null) return { signing, verifying };
   if (signing !== null) return { signing, verifying: createPublicKey(signing) };
   throw unusableTokenKey('there is neither a private nor a public key');
-}
-
-/** Whether the secret is text that another editor would save with different bytes. */
-function hasAdditionsOfEditor(secret: Buffer): boolean {
-  const { text, problem } = decodeTextFile(secret);
-  return problem === null && (text.endsWith('\n\n') || !secret.equals(Buffer.from(text)));
 }
 
 async function readKey<Key>(path: string | null, parse: (bytes: Buffer) => Key): Promise<Key | null> {

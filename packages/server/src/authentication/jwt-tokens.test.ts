@@ -4,8 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { RecordingLogger } from '@quorate/api/testing';
-import { savedForms } from '@quorate/protocol/testing';
+import { savedForms } from '@quorate/text/testing';
 import { ManualClock } from '@quorate/replica/testing';
 import { type JWTPayload, SignJWT } from 'jose';
 import { authToken } from '../configuration/auth-token.ts';
@@ -59,15 +58,12 @@ describe('JSON Web Tokens', () => {
     }
   });
 
-  test('a secret stays bytes, and the log names what an editor has added', async () => {
+  test('a secret stays bytes, however an editor saves it', async () => {
     for (const [form, bytes] of savedForms('a secret\n')) {
       await save('saved', bytes);
       const setting = authToken.parseText(`jwt,sign-method=HS256,priv-key=${directory}/saved`);
       assert(setting.kind === 'jwt');
-      const logger = new RecordingLogger();
-      assert.deepEqual((await readJwtKeys(setting, logger)).signing, bytes);
-      const isPlain = form === 'unchanged' || form === 'no last line end';
-      assert.equal(logger.count('part of the secret'), isPlain ? 0 : 1, form);
+      assert.deepEqual((await readJwtKeys(setting)).signing, bytes, form);
     }
   });
 

@@ -5,9 +5,9 @@ import {
   type TokenClaims,
   tokenMaxLength,
   type Tokens,
-} from '@quorate/api/internal';
-import { isBytes, messageOf } from '@quorate/protocol/internal/realms';
-import type { Clock, Logger } from '@quorate/replica';
+} from '@quorate/api';
+import { isBytes, messageOf } from '@quorate/protocol/realms';
+import type { Clock } from '@quorate/replica';
 import { errors, jwtVerify, SignJWT } from 'jose';
 import type { AuthToken } from '../configuration/auth-token.ts';
 import { type JwtKeys, readJwtKeys, unusableTokenKey } from './jwt-keys.ts';
@@ -33,12 +33,8 @@ export class JwtTokens implements Tokens {
   }
 
   /** Reads the keys and tries them. Rejects with a ServerError, `unusable-token-key`. */
-  static async open(
-    setting: AuthToken & { readonly kind: 'jwt' },
-    clock: Clock,
-    logger?: Logger,
-  ): Promise<JwtTokens> {
-    const keys = await readJwtKeys(setting, logger);
+  static async open(setting: AuthToken & { readonly kind: 'jwt' }, clock: Clock): Promise<JwtTokens> {
+    const keys = await readJwtKeys(setting);
     const tokens = new JwtTokens(setting, keys, clock);
     await tokens.#tryKeys();
     return tokens;

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import type { Worker } from 'node:worker_threads';
-import { startWorker } from '@quorate/protocol/internal';
+import { startWorker } from '@quorate/protocol/runtime';
 
 /** Node.js would reserve 512 MiB for the code of each thread, which `ulimit` counts. */
 const resourceLimits = { codeRangeSizeMb: 16 };

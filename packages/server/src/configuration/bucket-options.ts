@@ -3,7 +3,7 @@ import {
   parseBucketUrl,
   parseS3Endpoint,
   parseS3Region,
-} from '@quorate/backup/internal/bucket-url';
+} from '@quorate/backup/bucket-url';
 import { derivedOption } from './option.ts';
 import { choice, text, textual, type ValueType } from './value-type.ts';
 

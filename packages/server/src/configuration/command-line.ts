@@ -1,4 +1,4 @@
-import { advice, flag, type Wording, nearestName } from '@quorate/protocol/internal';
+import { advice, flag, nearestName, type Wording } from '@quorate/text';
 import type { Problem } from './configuration-error.ts';
 import { findEtcdFlag, isSwitch } from './etcd-flags.ts';
 

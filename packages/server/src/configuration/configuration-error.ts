@@ -1,6 +1,7 @@
-import { carryAdvice, recognizeAcrossCopies, type Wording } from '@quorate/protocol/internal';
+import { carryAdvice, type Wording } from '@quorate/text';
+import { recognizeAcrossCopies } from '@quorate/protocol/runtime';
 
-export { MalformedValue } from '@quorate/protocol/internal';
+export { MalformedValue } from '@quorate/text';
 
 /** One problem in a configuration. */
 export type ConfigurationProblem = {

@@ -1,7 +1,6 @@
 import type { ConfigurationProblem } from './configuration-error.ts';
-import { nearestName } from '@quorate/protocol/internal';
+import { nearestName, notUtf8 } from '@quorate/text';
 import { unknownName } from './command-line.ts';
-import { notUtf8 } from './editor-traces.ts';
 import { etcdFileSections, type SectionKey } from './etcd-file-sections.ts';
 import { findEtcdFlag } from './etcd-flags.ts';
 import { findJsonComment } from './json-comment.ts';
@@ -26,7 +25,7 @@ export type ConfigurationFile = {
 export const configurationFileMaxBytes = 1024 * 1024;
 
 /**
- * Parses YAML or JSON. `path` is for messages only. `names` are the known keys. `isLossy` says that U+FFFD in `content`
+ * Parses YAML or JSON. `path` is for messages only. `names` are the known keys. U+FFFD in `content`
  * stands for bytes that could not be decoded, which is harmless only in comments. If a `//` comment breaks the syntax,
  * only that comment is reported, because the parser would report every following line.
  */
@@ -34,10 +33,10 @@ export function readConfigurationFile(
   path: string,
   content: string,
   names: readonly string[],
-  isLossy: boolean,
 ): ConfigurationFile {
   const values = new Map<string, { source: string; value: unknown }>();
   const yaml = new YamlEntries(path, content);
+  const isLossy = content.includes('\ufffd');
   const causes = findJsonComment(path, content);
   if (yaml.problems.length > 0) return { values, problems: causes.length > 0 ? causes : yaml.problems };
   const problems: ConfigurationProblem[] = [];

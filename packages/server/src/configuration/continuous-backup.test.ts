@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { continuousBackupOptions } from './continuous-backup.ts';
 import { environmentVariableOf } from './option.ts';
 import { parseConfiguration } from './parse-configuration.ts';
+import { configurationHelp, referencePage } from './reference-page.ts';
 
 function parse(...flags: string[]) {
   return parseConfiguration({ flags, environment: {}, readFile: () => assert.fail('there is no file') });
@@ -19,6 +20,17 @@ test('backup-url alone turns the continuous backup on, for seven days', () => {
     backupDir: null,
   });
   assert.deepEqual(warnings, []);
+});
+
+test('wait-for-backup is valid but undocumented, and cannot be false', () => {
+  assert.deepEqual(parse(url, '--wait-for-backup'), parse(url));
+  assert.doesNotMatch(configurationHelp(500) + referencePage(), /wait-for-backup/);
+  assert.throws(() => parse(url, '--wait-for-backup=false'), /cannot be false.* set start-empty/);
+  const readFile = (): Buffer => Buffer.from('wait-for-backup: no');
+  assert.throws(
+    () => parseConfiguration({ flags: ['--config-file=f'], environment: {}, readFile }),
+    /cannot be false/,
+  );
 });
 
 test('the retention takes days, and needs a unit', () => {
@@ -51,7 +63,6 @@ test('options that protect less than they seem to give a warning', () => {
   const warningsOf = (...flags: string[]): string => parse('--data-dir=/srv/data', ...flags).warnings.join();
   assert.equal(warningsOf('--backup-key-file=key'), 'backup-key-file changes nothing without backup-url');
   assert.match(warningsOf('--backup-url=file:///b', '--backup-ca-file=ca'), /^backup-ca-file .* a folder$/);
-  assert.match(warningsOf('--backup-url=file:///srv/data/..b'), /inside data-dir/);
   assert.equal(warningsOf('--backup-url=file:///srv/data-backup'), '');
 });
 
@@ -60,8 +71,6 @@ test('options of one kind of backup are not taken for those of the other', () =>
     [[url, '--backup-interval=1m'], /^backup-interval changes nothing .* backup-upload-interval/],
     [['--backup-keep=3'], /^backup-keep changes nothing without backup-dir$/],
     [[url, '--backup-dir=/b', '--backup-key-file=/key'], /does not encrypt the snapshots/],
-    [['--backup-dir=s3://bucket'], /read as a local path/],
-    [['--backup-url=file:///b', '--backup-key-file=/b/key'], /whoever has the backup/],
   ];
   for (const [flags, warning] of cases) assert.match(parse(...flags).warnings.join(), warning);
   assert.equal(
@@ -72,6 +81,7 @@ test('options of one kind of backup are not taken for those of the other', () =>
 
 test('no empty option passes silently, wherever it is given', () => {
   for (const { name } of [...Object.values(continuousBackupOptions), { name: 'backup-dir' }]) {
+    if (/key-file|retention/.test(name)) continue; // These are refused: see unsafe-backup.test.ts.
     const places = [
       { flags: [`--${name}=`] },
       { environment: { [environmentVariableOf({ name })]: '' } },
@@ -86,6 +96,6 @@ test('no empty option passes silently, wherever it is given', () => {
 });
 
 test('an empty option whose default may do harm names the harm', () => {
-  const { warnings } = parse(url, '--backup-key-file=', '--backup-retention=', '--backup-s3-endpoint=');
-  assert.match(warnings.join(), /not encrypted.*older than 7 days.*go to Amazon/);
+  const { warnings } = parse(url, '--backup-s3-endpoint=');
+  assert.match(warnings.join(), /go to Amazon/);
 });

@@ -1,6 +1,6 @@
-import { isAbsolute, relative, sep } from 'node:path';
-import { advice, setting, type Wording } from '@quorate/protocol/internal';
-import { parseBucketUrl } from '@quorate/backup/internal/bucket-url';
+import { advice, setting, type Wording } from '@quorate/text';
+import { defaultBackupLimits } from '@quorate/replica/backup-options';
+import { parseBucketUrl } from '@quorate/backup/bucket-url';
 import {
   type BucketOptions,
   type BucketOptionValues,
@@ -10,11 +10,10 @@ import {
 } from './bucket-options.ts';
 import { MalformedValue } from './configuration-error.ts';
 import { formatDuration, parseDuration } from './duration.ts';
-import { derivedOption } from './option.ts';
+import { derivedOption, option } from './option.ts';
 import { duration, text, textual } from './value-type.ts';
 
 const dayMs = 24 * 60 * 60 * 1000;
-const retentionDefaultMs = 7 * dayMs;
 
 /** The options of a member for the continuous backup. */
 export const continuousBackupOptions = {
@@ -34,7 +33,7 @@ export const continuousBackupOptions = {
     reason:
       'Make one with `openssl rand -hex 32`. Keep a copy away from the members: nothing can be restored without it.',
   }),
-  backupRetention: derivedOption({
+  backupRetention: option({
     name: 'backup-retention',
     type: textual({
       description: 'time such as `36h` or `30d`, 1m to 3650d',
@@ -42,14 +41,16 @@ export const continuousBackupOptions = {
       parseText: parseRetention,
       format: (ms) => (ms % dayMs === 0 ? `${ms / dayMs}d` : formatDuration(ms)),
     }),
-    derivedDefault: '`7d`',
+    default: 7 * dayMs,
+    mayBeEmpty: true,
     summary: 'Sets how far back a point-in-time restore from `backup-url` can go.',
     reason: 'Older objects are removed. The newest state is kept whatever its age.',
   }),
-  backupUploadInterval: derivedOption({
+  backupUploadInterval: option({
     name: 'backup-upload-interval',
     type: duration({ minMs: 1000, maxMs: 60 * 60 * 1000 }),
-    derivedDefault: '`7s`',
+    default: defaultBackupLimits.segmentEveryMs,
+    mayBeEmpty: true,
     summary: 'Sets the time between two uploads of changes to `backup-url`.',
     reason:
       'A longer one costs fewer requests. If the cluster is lost, so are the writes since the last upload.',
@@ -77,18 +78,21 @@ export type ContinuousBackup = {
   readonly url: string;
   readonly keyFile: string | null;
   readonly retentionMs: number;
-  /** The time between two uploads of changes. Default: 7,000. */
-  readonly uploadIntervalMs?: number;
+  /** The time between two uploads of changes. */
+  readonly uploadIntervalMs: number;
   readonly bucket: BucketOptions;
 };
 
-export function continuousBackupOf(stated: StatedBackup): { readonly continuousBackup?: ContinuousBackup } {
-  const { backupUrl: url, backupKeyFile: keyFile = null, backupRetention, backupUploadInterval } = stated;
-  if (url === undefined) return {};
-  const retentionMs = backupRetention ?? retentionDefaultMs;
-  const interval = backupUploadInterval === undefined ? {} : { uploadIntervalMs: backupUploadInterval };
+export function continuousBackupOf(
+  stated: StatedBackup & { readonly backupRetention: number; readonly backupUploadInterval: number },
+): ContinuousBackup | undefined {
+  if (stated.backupUrl === undefined) return undefined;
   return {
-    continuousBackup: { url, keyFile, retentionMs, ...interval, bucket: toBucketOptions(stated, undefined) },
+    url: stated.backupUrl,
+    keyFile: stated.backupKeyFile ?? null,
+    retentionMs: stated.backupRetention,
+    uploadIntervalMs: stated.backupUploadInterval,
+    bucket: toBucketOptions(stated, undefined),
   };
 }
 
@@ -101,10 +105,6 @@ export function emptyBackupOption(name: string, url: string | undefined): string
   const effects: Readonly<Record<string, string>> = {
     'backup-url': 'this backup is off',
     'backup-dir': 'this backup is off',
-    ...(kind !== null && {
-      'backup-key-file': 'new backups are not encrypted',
-      'backup-retention': 'members remove backups older than 7 days',
-    }),
     ...(kind === 's3' && {
       'backup-s3-endpoint': "requests go to Amazon unless AWS's settings name a server",
     }),
@@ -113,19 +113,18 @@ export function emptyBackupOption(name: string, url: string | undefined): string
 }
 
 /** Warnings about options that protect less than they seem to. */
-export function riskyBackup(stated: StatedBackup, dataDir: string): readonly Wording[] {
+export function riskyBackup(stated: StatedBackup): readonly Wording[] {
   const { backupUrl, backupDir, backupKeyFile } = stated;
   const given = (declared: Readonly<Record<string, { readonly name: string }>>) =>
     Object.entries(declared).flatMap(([key, { name }]) => (key in stated ? [setting(name)] : []));
   const [url, dir, key] = [setting('backup-url'), setting('backup-dir'), setting('backup-key-file')];
   const location = backupUrl === undefined ? null : parseBucketUrl(backupUrl);
-  const folder = location?.kind === 'folder' ? location.path : undefined;
   const warnings: Wording[] = [];
   if (location === null) {
     warnings.push(
       ...given(continuousBackupOptions).map((name) => advice`${name} changes nothing without ${url}`),
     );
-  } else if (folder !== undefined) {
+  } else if (location.kind === 'folder') {
     warnings.push(...given(bucketOptions).map((name) => advice`${name} changes nothing: ${url} is a folder`));
   }
   if (backupDir === undefined) {
@@ -138,26 +137,8 @@ export function riskyBackup(stated: StatedBackup, dataDir: string): readonly Wor
         ? ''
         : advice`; ${url} has ${setting('backup-upload-interval')} and ${setting('backup-retention')}`;
     warnings.push(...periodic.map((name) => advice`${name} changes nothing without ${dir}${hint}`));
-  } else {
-    if (backupKeyFile !== undefined) warnings.push(advice`${key} does not encrypt the snapshots in ${dir}`);
-    if (/^\w{2,}:\/\//.test(backupDir))
-      warnings.push(advice`${dir} is read as a local path; give a URL as ${url}`);
+  } else if (backupKeyFile !== undefined) {
+    warnings.push(advice`${key} does not encrypt the snapshots in ${dir}`);
   }
-  for (const [name, path] of [
-    [url, folder],
-    [dir, backupDir],
-    [key, backupKeyFile],
-  ] as const) {
-    if (isInside(path, dataDir))
-      warnings.push(advice`${name} is inside ${setting('data-dir')}, and is lost with it; use another disk`);
-  }
-  if (isInside(backupKeyFile, folder))
-    warnings.push(advice`${key} is inside ${url}, so whoever has the backup can read it`);
   return warnings;
-}
-
-function isInside(path: string | undefined, folder: string | undefined): boolean {
-  if (path === undefined || folder === undefined) return false;
-  const way = relative(folder, path);
-  return !isAbsolute(way) && way.split(sep)[0] !== '..';
 }

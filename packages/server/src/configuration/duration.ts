@@ -1,1 +1,1 @@
-export { type DurationUnit, formatDuration, parseDuration } from '@quorate/protocol/internal';
+export { type DurationUnit, formatDuration, parseDuration } from '@quorate/text';

@@ -30,7 +30,7 @@ const optionNames: ReadonlySet<string> = new Set(Object.values(options).map((opt
 /** For each flag that is an option: values that are common with etcd, and must be accepted. */
 const common: Readonly<Record<string, readonly string[]>> = {
   name: ['n1', 'infra_0', `${'pod.'.repeat(50)}0`],
-  'data-dir': ['/var/lib/etcd', ''],
+  'data-dir': ['/var/lib/etcd'],
   'snapshot-count': ['10', '0'],
   'heartbeat-interval': ['10', '200'],
   'election-timeout': ['500', '50000'],

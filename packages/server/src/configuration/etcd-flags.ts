@@ -19,8 +19,7 @@ export type EtcdFlag = {
   readonly note: string;
 };
 
-const plaintext =
-  'an `http://` URL that other hosts can reach needs `allow-plaintext` beside TLS or token options';
+const plaintext = 'an `http://` URL that other hosts can reach needs `allow-plaintext`';
 const gateway = 'the gateway calls the member without a connection';
 const discovery = 'use initial-cluster or discovery-srv, or add members to a running cluster';
 const bbolt = 'it tunes a storage engine of etcd';
@@ -34,7 +33,7 @@ export const etcdFlags: readonly EtcdFlag[] = [
   differs(
     'data-dir',
     '${name}.etcd',
-    'the default is `NAME.quorate`; a directory with data of etcd is refused',
+    'the default is `NAME.quorate`; an empty flag, and a directory with data of etcd, are refused',
   ),
   fixed('wal-dir', '', 'the log is in data-dir'),
   differs(

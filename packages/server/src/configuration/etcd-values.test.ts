@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { advice, flag, setting } from '@quorate/protocol/internal';
+import { advice, flag, setting } from '@quorate/text';
 import { withOrigins } from './origins.ts';
 import { type ParsedConfiguration, parseConfiguration } from './parse-configuration.ts';
 
@@ -214,8 +214,13 @@ peer-transport-security: { ca-file: , peer-cert-file: ${value}, peer-key-file: ,
 test('lists of URLs are sets', () => {
   const listening = parse(['--listen-client-urls=http://127.0.0.1:1, HTTP://127.0.0.1:1/']).configuration;
   assert.deepEqual(listening.listenClientUrls, ['http://127.0.0.1:1']);
-  const plain = parse(['--name=a', '--initial-cluster=a=http://h:1,b=http://h:2']).configuration;
+  const plain = parse([
+    '--allow-plaintext',
+    '--name=a',
+    '--initial-cluster=a=http://h:1,b=http://h:2',
+  ]).configuration;
   const { configuration, warnings } = parse([
+    '--allow-plaintext',
     '--name=a',
     '--initial-cluster=b=http://h:2,a=http://127.0.0.1:1,,a=http://h:1,b=http://h:2,',
     '--initial-advertise-peer-urls=http://h:1,http://127.0.0.1:1,http://h:1',

@@ -1,5 +1,5 @@
 /** Interprets the values of etcd's flags as etcd does, where the option's type alone would differ. */
-import { bcryptCostMax } from '@quorate/protocol/internal';
+import { bcryptCostMax } from '@quorate/protocol';
 import { formatDuration, parseDuration } from './duration.ts';
 import { type EtcdFlag, isSwitch } from './etcd-flags.ts';
 import { type GivenValue, readValue } from './given-values.ts';

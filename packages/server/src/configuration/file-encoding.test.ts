@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { savedForms } from '@quorate/protocol/testing';
+import { savedForms } from '@quorate/text/testing';
 import { parseConfiguration } from './parse-configuration.ts';
 
 function configurationOf(content: Buffer) {
@@ -26,30 +26,10 @@ test('a value or a key in Latin-1 is refused with its file, its line and the cau
     ['name: n1\nengine\u00a0: memory', 'line 2'],
   ] as const) {
     assert.throws(() => configurationOf(Buffer.from(text, 'latin1')), {
-      message: `member.yaml, ${source}: has bytes that are not UTF-8, as in a file that was saved as Latin-1; save the whole file as UTF-8`,
+      message: `member.yaml, ${source}: has bytes that are not UTF-8; save the whole file as UTF-8`,
     });
   }
-  assert.equal(configurationOf(Buffer.from('data-dir: /\ufffd')).dataDir, '/\ufffd');
-});
-
-test('what an editor has left in a file of variables is named', () => {
-  const parse = (environment: Record<string, string>) =>
-    parseConfiguration({ flags: [], environment, readFile: () => assert.fail('no file is named') });
-  for (const environment of [{ ETCD_NAME: 'n1\r' }, { ETCD_WAL_DIR: '/w\r' }]) {
-    assert.throws(() => parse(environment), /ETCD_\w+: ends with a carriage return; save its file with LF/);
-  }
-  assert.match(
-    parse({ ETCD_DATA_DIR: '/d\r' }).warnings.join(),
-    /^ETCD_DATA_DIR ends with a carriage return/,
-  );
-  assert.match(
-    parse({ ETCD_DATA_DIR: '/\ufffd' }).warnings.join(),
-    /^ETCD_DATA_DIR has bytes that are not UTF-8/,
-  );
-  assert.match(
-    parse({ '\ufeffETCD_NAME': 'n1' }).warnings.join(),
-    /^ETCD_NAME is ignored, because a byte order/,
-  );
+  assert.equal(configurationOf(Buffer.from('data-dir: "/\\ufffd"')).dataDir, '/\ufffd');
 });
 
 test('a file that is not YAML because of an invisible character says so', () => {
@@ -71,5 +51,17 @@ test('a comment may be in another character set, but UTF-16 must not follow UTF-
   const start = Buffer.from(`# ${'Größe '.repeat(12)}\nname: n1\n`, 'latin1');
   assert.equal(configurationOf(start).name, 'n1');
   const mixed = Buffer.concat([start, Buffer.from('data-dir: /data\r\n', 'utf16le')]);
-  assert.throws(() => configurationOf(mixed), /UTF-16 after another encoding, in line 3/);
+  assert.throws(() => configurationOf(mixed), /member.yaml: has NUL characters/);
+});
+
+test('what an editor has left in a script or in a file of variables is refused by its source', () => {
+  for (const [flags, environment, message] of [
+    [[], { ETCD_DATA_DIR: '/d\r' }, /ETCD_DATA_DIR: has a carriage return/],
+    [['--data-dir=/d\r'], {}, /--data-dir: has a carriage return/],
+    [[], { QUORATE_DATA_DIR: '/\ufffd' }, /QUORATE_DATA_DIR: .* invalid bytes/],
+    [[], { '\ufeffETCD_DATA_DIR': '/d' }, /ETCD_DATA_DIR: follows a byte order mark/],
+    [[], { '\ufeffQUORATE_BACKUP_KEY_FILE': '/key' }, /QUORATE_BACKUP_KEY_FILE: follows a byte order mark/],
+  ] as const) {
+    assert.throws(() => parseConfiguration({ flags, environment, readFile: assert.fail }), message);
+  }
 });

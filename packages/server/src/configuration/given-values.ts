@@ -1,4 +1,4 @@
-import { flag, type Wording } from '@quorate/protocol/internal';
+import { flag, type Wording } from '@quorate/text';
 import type { ConfigurationFile } from './configuration-file.ts';
 import { findEtcdFlag } from './etcd-flags.ts';
 import { environmentVariableOf, etcdVariableOf, flagOf } from './option.ts';

@@ -1,4 +1,4 @@
-import { defaultCompactionPolicy } from '@quorate/replica';
+import { defaultCompactionPolicy } from '@quorate/replica/snapshot-options';
 import type { ServerConfiguration } from './server-configuration.ts';
 
 const mib = 1024 * 1024;

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { canonicalUrl } from '@quorate/protocol/internal';
+import { canonicalUrl } from '@quorate/text';
 import { MalformedValue } from './configuration-error.ts';
 import { scalarText, type ValueType } from './value-type.ts';
 
@@ -63,7 +63,9 @@ export function isLocal(address: NetworkAddress): boolean {
 
 /** Whether others on the network could read or change what is sent there. */
 export function isExposed(address: NetworkAddress): boolean {
-  return !address.isSecure && !isLocal(address);
+  // Names below `localhost` are reserved for loopback (RFC 6761, section 6.3).
+  const isLoopbackName = 'host' in address && /(^|\.)localhost\.?$/i.test(address.host);
+  return !address.isSecure && !isLocal(address) && !isLoopbackName;
 }
 
 /** The URLs that are not Unix sockets, or all URLs if there are no others. */

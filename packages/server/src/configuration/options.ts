@@ -1,7 +1,9 @@
 import { defaultCompactionPolicy } from '@quorate/replica/snapshot-options';
 import { hostNameList, originList } from './allow-list.ts';
-import { bcryptCostMax, quotaDefaultBytes, requestDefaultMaxBytes } from '@quorate/protocol/internal';
+import { advice, setting } from '@quorate/text';
+import { bcryptCostMax, quotaDefaultBytes, requestDefaultMaxBytes } from '@quorate/protocol';
 import { authToken } from './auth-token.ts';
+import { MalformedValue } from './configuration-error.ts';
 import { continuousBackupOptions } from './continuous-backup.ts';
 import { initialMemberList } from './initial-members.ts';
 import { budgetLeastBytes } from './memory-budget.ts';
@@ -20,11 +22,6 @@ import {
   wholeNumber,
   zeroForDefault,
 } from './value-type.ts';
-
-/** As in etcd. */
-export const defaultBcryptCost = 10;
-
-export const defaultSlowRequestThresholdMs = 100;
 
 export const quotaWarnBytes = 8 * 1024 * 1024 * 1024;
 export const quotaMaxBytes = 1024 * 1024 * 1024 * 1024;
@@ -67,6 +64,13 @@ const frontUrlOptions = {
 export type FrontOption = keyof typeof frontUrlOptions;
 export const frontOptions = Object.keys(frontUrlOptions) as readonly FrontOption[];
 
+function refuseNoWait(waits: boolean): boolean {
+  if (waits) return true;
+  throw new MalformedValue(
+    advice`cannot be false, because a member without data always waits for its backup; leave it out, and set ${setting('start-empty')} for one start to go on without the backup`,
+  );
+}
+
 /** All options of a member, in the order of the documentation. */
 export const options = {
   name: option({
@@ -99,9 +103,10 @@ export const options = {
     summary: "Stores the items of memcached's clients under keys that begin with this text.",
     reason: 'Other clients find them there. Use the same for all members.',
   }),
-  cors: derivedOption({
+  cors: option({
     name: 'cors',
     type: originList,
+    default: [],
     derivedDefault: 'none',
     summary: 'Web pages from these origins may call this member from a browser.',
     reason:
@@ -303,7 +308,7 @@ export const options = {
     default: quotaDefaultBytes,
     summary: 'Limits the space for keys, values and history.',
     reason:
-      'When live data fills it, the alarm NOSPACE is raised, and every member refuses writes that take space. The alarm clears itself when enough keys have been deleted. Above 8 GiB the member warns, because all keys are in memory and a new member copies everything.',
+      'When live data fills it, the alarm NOSPACE is raised, and every member refuses writes that take space. Locks, leaders and writes that do not grow the data may use a sixteenth more. The alarm clears itself when enough keys have been deleted. Above 8 GiB the member warns, because all keys are in memory and a new member copies everything.',
   }),
   quotaCompaction: option({
     name: 'quota-compaction',
@@ -312,7 +317,7 @@ export const options = {
     summary:
       'Compacts the oldest revisions when 80 % of the quota are in use, so that history never fills it.',
     reason:
-      'It also compacts when the index of the history could take a quarter of the memory. With `false`, there is no default retention either, and history that nobody compacts ends in the alarm NOSPACE, as in etcd. Set it on all members, because a compaction by one applies to all.',
+      'It also compacts when the index of the history could take a quarter of the memory. With `false`, there is no default retention and no reserve for locks, and history that nobody compacts ends in the alarm NOSPACE, as in etcd. Set it on all members, because a compaction by one applies to all.',
   }),
   corruptionCheckInterval: option({
     name: 'corruption-check-interval',
@@ -328,7 +333,7 @@ export const options = {
     default: false,
     summary: 'Prevents the automatic raise of the cluster version after an upgrade.',
     reason:
-      'Members can go back to the earlier release until `quorate cluster-version raise`. One member with this option is enough. A new cluster with it starts at version 1, without users and client sessions.',
+      'Members can go back to the earlier release until `quorate cluster-version raise`. One member with this option is enough. It does not prevent the raise to version 6, which members need to serve. A new cluster with it stays at 6.',
   }),
   clusterVersionDelay: option({
     name: 'cluster-version-delay',
@@ -377,7 +382,7 @@ export const options = {
     derivedDefault: 'none: no periodic snapshots are saved',
     summary: 'Saves periodic snapshots to this directory.',
     reason:
-      'Use another disk: a backup beside the data is lost with it. One member of a cluster is enough; a second one covers its absence.',
+      'It must be outside data-dir, and is best on another disk. The snapshots are not encrypted. One member of a cluster is enough; a second one covers its absence.',
   }),
   backupInterval: option({
     name: 'backup-interval',
@@ -393,26 +398,32 @@ export const options = {
     summary: 'Keeps this many of the newest snapshots in `backup-dir`.',
     reason: 'Each is as large as the data. The member removes only its own files.',
   }),
-  startEmpty: derivedOption({
+  startEmpty: option({
     name: 'start-empty',
     type: trueOrFalse,
-    derivedDefault: '`false`',
-    summary: 'Bootstraps an empty cluster although its backup has data.',
+    default: false,
+    mayBeEmpty: true,
+    summary: 'Starts without looking for an earlier backup of this cluster.',
     reason:
-      'Without it, members without data [refuse to start](../operating/restore.md#members-refuse-to-start-empty) beside their backup in `backup-url` or `backup-dir`, and after a restore that did not finish. Give it for one start only: `quorate doctor` warns while it is set. It deletes only the files of an unfinished restore.',
+      'Without it, members without data [refuse to start](../operating/restore.md#members-refuse-to-start-empty) beside their backup in `backup-url` or `backup-dir`, and after a restore that did not finish. It also ends the wait for a bucket that does not answer, and keeps a directory that was created without its backup. Give it for one start only: `quorate doctor` warns while it is set. It deletes only the files of an unfinished restore.',
   }),
   waitForBackup: derivedOption({
     name: 'wait-for-backup',
-    type: trueOrFalse,
-    derivedDefault: '`false`',
-    summary: 'Bootstraps a cluster only after `backup-url` and `backup-dir` have answered.',
-    reason:
-      'Without it, members without data [start after 20 seconds](../operating/restore.md#if-the-backup-does-not-answer) if they cannot see whether their cluster has a backup. A member that has data, joins a cluster or has no backup never waits.',
+    type: {
+      ...trueOrFalse,
+      parseText: (value) => refuseNoWait(trueOrFalse.parseText(value)),
+      parseFileValue: (value) => refuseNoWait(trueOrFalse.parseFileValue(value)),
+    },
+    derivedDefault: '`true`',
+    summary: 'Changes nothing: a member without data always waits for its backup.',
+    reason: 'The manual of 1.1.0 shows it.',
+    isHidden: true,
   }),
-  clientSnapshotFormat: derivedOption({
+  clientSnapshotFormat: option({
     name: 'client-snapshot-format',
     type: choice(['quorate', 'etcd']),
-    derivedDefault: '`quorate`',
+    default: 'quorate',
+    mayBeEmpty: true,
     summary: 'Chooses the format that `etcdctl snapshot save` gets: `quorate` or `etcd`.',
     reason:
       "With `etcd`, backup jobs that check the file with `etcdutl` go on working. Such a file [lacks scrypt passwords and client sessions](etcd-snapshots.md#export-to-etcd). Quorate's own clients and `backup-dir` always get Quorate's format.",
@@ -439,12 +450,12 @@ export const options = {
     default: 'scrypt',
     summary: 'Chooses the hash algorithm for passwords set through this member.',
     reason:
-      'scrypt resists guessing better, but only passwords with `bcrypt` can move to etcd. These have at most 72 bytes, and need cluster version 3. Every member checks both kinds. Use the same value for all members.',
+      'scrypt resists guessing better, but only passwords with `bcrypt` can move to etcd. These have at most 72 bytes. Every member checks both kinds. Use the same value for all members.',
   }),
   bcryptCost: option({
     name: 'bcrypt-cost',
     type: wholeNumber({ min: 4, max: bcryptCostMax, unit: 'doublings', placeholder: 'N' }),
-    default: defaultBcryptCost,
+    default: 10,
     summary: 'Sets the cost of new hashes with `password-hash: bcrypt`.',
     reason: 'Each step doubles the time of a login.',
   }),
@@ -464,10 +475,11 @@ export const options = {
       'Records writes, logins, administration and refused calls (`changes`), or reads as well (`all`).',
     reason: 'With `all`, the file grows by some hundred bytes with each read.',
   }),
-  slowRequestThreshold: derivedOption({
+  slowRequestThreshold: option({
     name: 'slow-request-threshold',
     type: duration({ minMs: 0, maxMs: 60_000, plainUnit: 'ms' }),
-    derivedDefault: `\`${defaultSlowRequestThresholdMs}ms\``,
+    default: 100,
+    mayBeEmpty: true,
     summary: 'Logs a request that takes longer, with the time of each stage; 0 turns this off.',
     reason:
       'The [lines](../operating/troubleshooting.md#requests-are-slow) are rate-limited, and have no keys and no values. Raise it if the members are so far apart that every write takes longer.',

@@ -1,4 +1,4 @@
-import { advice, type Wording } from '@quorate/protocol/internal';
+import { advice, type Wording } from '@quorate/text';
 
 type Origin = {
   /** The variable, or the line of a file. */
@@ -14,7 +14,7 @@ export type Origins = Readonly<Record<string, Origin>>;
  * Appends the origins of the options and paths that a message names. Otherwise the reader would look for a flag, and
  * miss the variable that a systemd unit or a container image sets.
  */
-export function withOrigins(message: Wording, origins: Origins = {}): Wording {
+export function withOrigins(message: Wording, origins: Origins): Wording {
   const named = typeof message === 'string' ? [] : message.options;
   const notes = Object.entries(origins)
     .filter(

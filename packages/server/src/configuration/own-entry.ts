@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { advice, setting } from '@quorate/protocol/internal';
+import { advice, setting } from '@quorate/text';
 import { ConfigurationError } from './configuration-error.ts';
 import type { InitialMember } from './initial-members.ts';
 import { isLocal, parseUrl } from './network-address.ts';

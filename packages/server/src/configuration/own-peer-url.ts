@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { advice, setting, type Wording } from '@quorate/protocol/internal';
+import { advice, setting, type Wording } from '@quorate/text';
 import type { Problem } from './configuration-error.ts';
 import { bestUrlFirst } from './initial-members.ts';
 import { formatUrl, isWildcard, parseUrl } from './network-address.ts';

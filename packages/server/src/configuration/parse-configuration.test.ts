@@ -172,9 +172,9 @@ const badInput: readonly [string, Given, string][] = [
     'listen-peer-urls has https://127.0.0.1:2380; set peer-cert-file and peer-key-file as well',
   ],
   [
-    'a URL without TLS that other hosts reach, where that is forbidden',
-    { flags: ['--listen-client-urls=http://10.0.0.1:2379', '--allow-plaintext=false'] },
-    'listen-client-urls has http://10.0.0.1:2379, where everyone on the network could read and change what is sent, although allow-plaintext is false; use https:// with cert-file and key-file, or set allow-plaintext to true if you trust the network',
+    'a URL without TLS that other hosts reach',
+    { flags: ['--listen-client-urls=http://10.0.0.1:2379'] },
+    'listen-client-urls has http://10.0.0.1:2379, where anyone on the network could read and change everything; use https:// with --cluster-secret-file (a file from "quorate secret create") or certificates, or set --allow-plaintext if you trust the network',
   ],
   [
     'a certificate without its key',
@@ -552,11 +552,18 @@ test('a leader priority is a whole number, which may be negative', () => {
   );
 });
 
-test('an empty data-dir means the default, and a warning names its source', () => {
+test('an empty flag or variable for data-dir is refused', () => {
   const file = 'name: n1\ndata-dir: /data\n';
+  assert.throws(() => parse({ file, flags: ['--data-dir='] }), {
+    message: /^--data-dir: is empty; give the/,
+  });
+  assert.throws(() => parse({ file, environment: { QUORATE_DATA_DIR: '' } }), {
+    message: /^QUORATE_DATA_DIR: is empty; give the/,
+  });
+});
+
+test("an empty data-dir in a file, as in etcd's sample, means the default, and a warning names its source", () => {
   for (const [sources, source] of [
-    [{ file, flags: ['--data-dir='] }, '--data-dir'],
-    [{ file, environment: { QUORATE_DATA_DIR: '' } }, 'QUORATE_DATA_DIR'],
     [{ file: 'name: n1\ndata-dir:\n' }, 'quorate.yaml, line 2, data-dir'],
     [{ file: '{"name": "n1", "data-dir": ""}' }, 'quorate.yaml, line 1, data-dir'],
   ] as const) {
@@ -569,4 +576,17 @@ test('an empty data-dir means the default, and a warning names its source', () =
   }
   assert.deepEqual(parse({ file: 'data-dir:\n', environment: { QUORATE_DATA_DIR: '/data' } }).warnings, []);
   assert.deepEqual(parse({ file: 'data-dir:\n', flags: ['--data-dir=/data'] }).warnings, []);
+});
+
+test('an empty value means the default for an option that templates leave unset', () => {
+  const parseFlags = (...flags: string[]) =>
+    parseConfiguration({ flags, environment: {}, readFile: assert.fail }).configuration;
+  const names = [
+    'start-empty',
+    'client-snapshot-format',
+    'slow-request-threshold',
+    'backup-upload-interval',
+    'cors',
+  ];
+  for (const name of names) assert.deepEqual(parseFlags(`--${name}=`), parseFlags(), name);
 });

@@ -1,13 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import {
-  advice,
-  adviceOf,
-  decodeTextFile,
-  setting,
-  type Wording,
-  nearestName,
-} from '@quorate/protocol/internal';
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { advice, adviceOf, decodeTextFile, nearestName, setting, type Wording } from '@quorate/text';
+import { messageOf } from '@quorate/protocol/realms';
 import { readCommandLine } from './command-line.ts';
 import { ConfigurationError, MalformedValue, type Problem } from './configuration-error.ts';
 import {
@@ -17,7 +10,6 @@ import {
   warnsIfEmpty,
 } from './configuration-file.ts';
 import { emptyBackupOption } from './continuous-backup.ts';
-import { editorTraceIn, markedVariables } from './editor-traces.ts';
 import { etcdFlags, findEtcdFlag } from './etcd-flags.ts';
 import { asInEtcd, isEtcdDefault } from './etcd-values.ts';
 import {
@@ -30,14 +22,18 @@ import {
   readValue,
 } from './given-values.ts';
 import { guessedClientUrls } from './guessed-client-urls.ts';
+import { openStoreProblems } from './open-store.ts';
 import { environmentVariableOf, type Option } from './option.ts';
 import { configFileOption, options, type OptionKey, type StatedOptions } from './options.ts';
 import { type Origins, withOrigins } from './origins.ts';
 import { misfitOfInitialCluster } from './own-peer-url.ts';
-import { riskyValues } from './risky-values.ts';
+import { idleValues, riskyValues } from './risky-values.ts';
 import { withSecretDefaults } from './secret-defaults.ts';
 import { completeConfiguration, dataDirOf, type ServerConfiguration } from './server-configuration.ts';
+import { unsafeBackupProblems } from './unsafe-backup.ts';
 import { anyText } from './value-type.ts';
+
+const savePlainly = 'save its file as UTF-8, with LF line ends and no byte order mark';
 
 /** The sources of a configuration. */
 export type ConfigurationSources = {
@@ -55,6 +51,10 @@ export type ConfigurationSources = {
   readonly isForAnyMember?: boolean;
   /** Whether the caller only restores data, so that the listen URLs may be given later, at the start. Default: no. */
   readonly isForRestore?: boolean;
+  /** Whether the caller only uses the member that another process runs. Default: no. */
+  readonly isForGuest?: boolean;
+  /** Whether an option without effect is refused. Default: it causes a warning, so that etcd's configurations work. */
+  readonly refusesIdleOptions?: boolean;
 };
 
 export type ParsedConfiguration = {
@@ -95,13 +95,8 @@ export function readConfiguration(sources: ConfigurationSources): {
   const hasFile = path !== null && !isEmpty(path);
   const file = hasFile ? readFile(readValue(path, anyText), sources.readFile) : emptyFile;
   const findings: Findings = {
-    problems: [...commandLine.problems, ...file.problems],
-    warnings: [
-      ...markedVariables(Object.keys(environment)),
-      ...misspeltVariables(environment),
-      ...commandLine.warnings,
-      ...(file.warnings ?? []),
-    ],
+    problems: [...commandLine.problems, ...markedVariables(environment), ...file.problems],
+    warnings: [...misspeltVariables(environment), ...commandLine.warnings, ...(file.warnings ?? [])],
   };
   const given = { flags, environment, file };
   const stated: Partial<Record<OptionKey, unknown>> = {};
@@ -120,7 +115,12 @@ export function readConfiguration(sources: ConfigurationSources): {
       overrides.set(warning, option.name);
     }
   }
-  checkEtcdFlags(given, findings);
+  const idle = [...checkEtcdFlags(given, findings.problems), ...idleValues(stated as StatedOptions)];
+  if (sources.refusesIdleOptions === true)
+    findings.problems.push(
+      ...idle.map((each) => ({ source: null, message: advice`${each}. Change or remove it` })),
+    );
+  else findings.warnings.push(...idle.map((each) => withOrigins(each, origins)));
   const { causes = [] } = file;
   if (findings.problems.length > 0) throw new ConfigurationError([...causes, ...findings.problems]);
   const notes: Wording[] = [];
@@ -131,12 +131,28 @@ export function readConfiguration(sources: ConfigurationSources): {
   );
   // As in etcd, listen URLs from a flag or a variable need advertise-client-urls. Only those from a file get a guess.
   if (findValue(options.listenClientUrls.name, given)?.kind === 'file') used = withClientUrls(used, notes);
-  const configuration = { ...namingOrigins(origins, causes, () => completeConfiguration(used)), origins };
+  const configuration = namingOrigins(origins, causes, () => completeConfiguration(used, origins));
+  namingOrigins(origins, causes, () => refuseUnsafe(configuration, used, given, sources));
   const empty = emptyOptions(given, used);
   const risks = [...notes, ...riskyValues(configuration, used, sources)].map((risk) =>
     withOrigins(risk, origins),
   );
   return { configuration, warnings: [...findings.warnings, ...empty, ...risks], overrides };
+}
+
+/** Refuses a member that would leak or lose data. A caller that runs no member opens no port and writes no backup. */
+function refuseUnsafe(
+  configuration: ServerConfiguration,
+  stated: StatedOptions,
+  given: GivenValues,
+  { isForAnyMember, isForRestore, isForGuest }: ConfigurationSources,
+): void {
+  if (isForAnyMember === true || isForRestore === true || isForGuest === true) return;
+  const problems = [
+    ...openStoreProblems(configuration),
+    ...unsafeBackupProblems(stated, configuration.dataDir, given),
+  ];
+  if (problems.length > 0) throw new ConfigurationError(problems);
 }
 
 /** As in etcd, a member with data starts even if `initial-cluster` does not match it: its log lists the members. */
@@ -174,21 +190,31 @@ function readOption(option: AnyOption, found: GivenValue, { problems, warnings }
     // A template whose variable was not set must not start a member without protection.
     problems.push({ source: found.source, message: 'is empty; give the path of the file, or leave it out' });
   }
+  // An unset variable must not start an empty store elsewhere. etcd's sample file has the key without a value.
+  if (option === options.dataDir && found.kind !== 'file' && isEmpty(found)) {
+    const message = 'is empty; give the directory, or leave it out for NAME.quorate in the working directory';
+    problems.push({ source: found.source, message });
+  }
+  // Shells and systemd pass on what an editor has left in their files. Such a value would name another directory or backup.
+  if (found.kind !== 'file' && /[\r\ufffd]/.test(found.written)) {
+    problems.push({
+      source: found.source,
+      message: `has a carriage return or invalid bytes; ${savePlainly}`,
+    });
+    return undefined;
+  }
   // As in etcd, an empty value means the derived default.
-  if (found.written === null || (isEmpty(found) && 'derivedDefault' in option)) return undefined;
+  const mayBeEmpty = 'derivedDefault' in option || option.mayBeEmpty === true;
+  if (found.written === null || (isEmpty(found) && mayBeEmpty)) return undefined;
   const flag = findEtcdFlag(option.name);
   const warn = (difference: string): void =>
     void warnings.push(advice`${placeOf(option, found)} ${difference}`);
   const meant = flag === null ? found : asInEtcd(flag, found, warn);
-  const trace = found.kind === 'file' ? null : editorTraceIn(found.written);
   try {
-    const value = meant === null ? undefined : readValue<unknown>(meant, option.type);
-    // Warn, but keep the value unchanged, because a directory with that name may already exist.
-    if (trace !== null) warn(trace);
-    return value;
+    return meant === null ? undefined : readValue<unknown>(meant, option.type);
   } catch (error) {
     if (!(error instanceof MalformedValue)) throw error;
-    problems.push({ source: found.source, message: trace ?? adviceOf(error) });
+    problems.push({ source: found.source, message: adviceOf(error) });
     return undefined;
   }
 }
@@ -243,20 +269,21 @@ function emptyOptions(given: GivenValues, stated: StatedOptions): readonly Wordi
   });
 }
 
-/** Checks etcd's flags that are not options. An unsupported flag is a problem, and a flag without effect a warning. */
-function checkEtcdFlags(given: GivenValues, { problems, warnings }: Findings): void {
+/** Checks etcd's flags that are not options. An unsupported flag is a problem. Describes the flags without effect. */
+function checkEtcdFlags(given: GivenValues, problems: Problem[]): readonly Wording[] {
+  const idle: Wording[] = [];
   for (const flag of etcdFlags) {
     if (flag.kind === 'same' || flag.kind === 'differs') continue;
     const found = findValue(flag.name, given);
     if (found === null || isEtcdDefault(flag, found)) continue;
     if (flag.kind === 'idle') {
-      warnings.push(advice`${placeOf(flag, found)} changes nothing: ${flag.note}`);
+      idle.push(advice`${placeOf(flag, found)} changes nothing: ${flag.note}`);
     } else {
       const only = flag.default === '' ? 'leave it out' : `it can only be ${flag.default}`;
-      const trace = found.kind === 'file' ? null : editorTraceIn(found.written);
-      problems.push({ source: found.source, message: trace ?? `is not supported: ${flag.note}; ${only}` });
+      problems.push({ source: found.source, message: `is not supported: ${flag.note}; ${only}` });
     }
   }
+  return idle;
 }
 
 const emptyFile: ConfigurationFile = { values: new Map(), problems: [] };
@@ -273,11 +300,11 @@ function readFile(path: string, read: (path: string) => Buffer): ConfigurationFi
     const message = `has ${content.byteLength} bytes; a configuration file has at most ${configurationFileMaxBytes}`;
     return { values: new Map(), problems: [{ source: path, message }] };
   }
-  const { text, problem } = decodeTextFile(content);
-  if (problem !== null && text.includes('\0')) {
-    return { ...emptyFile, problems: [{ source: path, message: problem }] };
-  }
-  return readConfigurationFile(path, text, [...optionNames, ...etcdOnly], problem !== null);
+  const text = decodeTextFile(content, {
+    refuse: (message) => new ConfigurationError([{ source: path, message }]),
+    allowsInvalidBytes: true,
+  });
+  return readConfigurationFile(path, text, [...optionNames, ...etcdOnly]);
 }
 
 /**
@@ -296,4 +323,11 @@ function misspeltVariables(environment: ConfigurationSources['environment']): re
     warnings.push(`${variable} is no option; did you mean ${environmentVariableOf({ name: nearest })}?`);
   }
   return warnings;
+}
+
+/** The byte order mark of a file of variables becomes a part of the first name, which would hide that option. */
+function markedVariables(environment: ConfigurationSources['environment']): Problem[] {
+  return Object.keys(environment)
+    .filter((name) => /^\ufeff(?:ETCD|QUORATE)_/.test(name))
+    .map((name) => ({ source: name.slice(1), message: `follows a byte order mark; ${savePlainly}` }));
 }

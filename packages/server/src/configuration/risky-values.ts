@@ -1,4 +1,4 @@
-import { type Advice, advice, setting, type Wording } from '@quorate/protocol/internal';
+import { type Advice, advice, setting, type Wording } from '@quorate/text';
 import { riskyBackup } from './continuous-backup.ts';
 import { isWildcard, parseUrl } from './network-address.ts';
 import { frontOptions, options, type OptionKey, quotaWarnBytes, type StatedOptions } from './options.ts';
@@ -20,19 +20,9 @@ export function riskyValues(
       advice`${nameOf('quotaBackendBytes')} is above 8GiB: the index of all keys is in memory, and starting and joining read everything`,
     );
   }
-  if (stated.electionTimeoutMin !== undefined && configuration.reads === 'lease') {
-    warnings.push(
-      advice`${nameOf('electionTimeoutMin')} changes nothing: with ${nameOf('reads')} lease, followers wait all of ${nameOf('electionTimeout')}`,
-    );
-  }
   const clientUrls = frontOptions.flatMap((option) => configuration[option] ?? []);
   if (configuration.clientSecurity !== null && !clientUrls.some(isSecure)) {
     warnings.push(unused(secret ?? 'certFile', 'listenClientUrls'));
-  }
-  if (stated.autoCompactionMode === 'revision' && stated.autoCompactionRetention?.kind === 'time') {
-    warnings.push(
-      advice`${nameOf('autoCompactionRetention')} is a time, which compacts nothing with ${nameOf('autoCompactionMode')} revision; state a number of revisions, or the mode periodic`,
-    );
   }
   if (memcachedUrl.length > 0 && configuration.autoCompaction === null) {
     const remedy = advice`set ${nameOf('autoCompactionRetention')}, such as 5m`;
@@ -48,7 +38,7 @@ export function riskyValues(
     isForRestore && stated[option] === undefined ? [] : configuration[option];
   return [
     ...warnings,
-    ...riskyBackup(stated, configuration.dataDir),
+    ...riskyBackup(stated),
     ...uncheckedCallers(checksOfCallers(clientSide, stated), 'listenClientUrls', listenClientUrls),
     ...uncheckedCallers(checksOfCallers(peerSide, stated), 'listenPeerUrls', listenPeerUrls),
     ...unusedPeerUrls(configuration, stated),
@@ -63,6 +53,22 @@ export function riskyValues(
       known('listenPeerUrls'),
     ),
   ];
+}
+
+/** Describes the options that other options leave without effect. */
+export function idleValues(stated: StatedOptions): readonly Wording[] {
+  const idle: Wording[] = [];
+  if (stated.electionTimeoutMin !== undefined && stated.reads === 'lease') {
+    idle.push(
+      advice`${nameOf('electionTimeoutMin')} changes nothing: with ${nameOf('reads')} lease, followers wait all of ${nameOf('electionTimeout')}`,
+    );
+  }
+  if (stated.autoCompactionMode === 'revision' && stated.autoCompactionRetention?.kind === 'time') {
+    idle.push(
+      advice`${nameOf('autoCompactionRetention')} is a time, which compacts nothing with ${nameOf('autoCompactionMode')} revision; state a number of revisions, or the mode periodic`,
+    );
+  }
+  return idle;
 }
 
 /** As in etcd, options that check callers' certificates do not apply to URLs without TLS. */

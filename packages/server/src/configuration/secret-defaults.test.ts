@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { sameUrl } from '@quorate/protocol/internal';
+import { sameUrl } from '@quorate/text';
 import { initialMemberList } from './initial-members.ts';
 import type { StatedOptions } from './options.ts';
 import { parseConfiguration } from './parse-configuration.ts';

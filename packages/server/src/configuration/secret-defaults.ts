@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { advice, setting, type Wording } from '@quorate/protocol/internal';
+import { advice, setting, type Wording } from '@quorate/text';
 import { ConfigurationError } from './configuration-error.ts';
 import {
   formatUrl,

@@ -1,25 +1,19 @@
-import { type Advice, advice, setting, type Wording } from '@quorate/protocol/internal';
+import { type Advice, advice, setting, type Wording } from '@quorate/text';
 import type { MemberAddress, MemberId } from '@quorate/raft';
 import type { AutoCompactionPolicy } from '@quorate/replica';
 import { clusterIdentity } from './cluster-identity.ts';
 import { ConfigurationError, type Problem } from './configuration-error.ts';
-import {
-  type ContinuousBackup,
-  continuousBackupOf,
-  type continuousBackupOptions,
-} from './continuous-backup.ts';
+import { type ContinuousBackup, continuousBackupOf } from './continuous-backup.ts';
 import { type InitialMember, withOneUrlEach } from './initial-members.ts';
 import { budgetMinBytes } from './memory-budget.ts';
 import { isWildcard, parseUrl } from './network-address.ts';
 import { type FrontOption, frontOptions, options, type OptionKey, type StatedOptions } from './options.ts';
 import type { Origins } from './origins.ts';
 import { ownPeerUrl } from './own-peer-url.ts';
-import { tlsOptions } from './tls-options.ts';
 import {
   clientSide,
   exposedUrls,
   peerSide,
-  plaintextRefusal,
   type SecretSource,
   type TlsParameters,
   tlsParameters,
@@ -27,82 +21,42 @@ import {
   transportSecurity,
 } from './transport-security.ts';
 
-/** The complete and valid configuration of a member. */
-export type ServerConfiguration = Required<
-  Omit<
-    StatedOptions,
-    | 'advertiseClientUrls'
-    | 'memoryBudgetBytes'
-    | 'electionTimeoutMin'
-    | 'leaderPriority'
-    | 'backupDir'
-    | 'passwordHash'
-    | 'bcryptCost'
-    | 'clientSnapshotFormat'
-    | 'startEmpty'
-    | 'waitForBackup'
-    | 'slowRequestThreshold'
-    | 'auditLog'
-    | 'autoCompactionMode'
-    | 'autoCompactionRetention'
-    | 'discoverySrv'
-    | 'discoverySrvName'
-    | keyof typeof tlsOptions
-    | keyof typeof continuousBackupOptions
-  >
-> & {
+/** The options that have a default, as stated or by that default. A front has no URL by default. */
+type PlainValues = Required<Pick<StatedOptions, KeyWithDefault | FrontOption>>;
+
+type KeyWithDefault = {
+  [Key in OptionKey]: 'default' extends keyof (typeof options)[Key] ? Key : never;
+}[OptionKey];
+
+/** The complete and valid configuration of a member: the options that have a default, and what is derived from options. */
+export type ServerConfiguration = PlainValues & {
+  readonly dataDir: string;
+  readonly initialAdvertisePeerUrls: readonly string[];
+  readonly initialCluster: readonly InitialMember[];
   /** Null: no retention is configured. */
   readonly autoCompaction: AutoCompactionPolicy | null;
-  /** Whether no option says how much history to keep, so that the cluster's default applies. Default false. */
-  readonly usesDefaultRetention?: boolean;
+  /** Whether no option says how much history to keep, so that the cluster's default applies. */
+  readonly usesDefaultRetention: boolean;
   /** Null: the member has no certificate for clients, and no `https://` URL. */
   readonly clientSecurity: TransportSecurity | null;
   /** Null: the member has no certificate for other members, and no `https://` URL. */
   readonly peerSecurity: TransportSecurity | null;
   /**
    * The cluster secret, which both ports trust. If a port has no certificate file, the secret signs its certificate.
-   * Default: none.
    */
-  readonly clusterSecret?: SecretSource;
+  readonly clusterSecret: SecretSource | undefined;
   readonly tls: TlsParameters;
+  /** The URLs at which other hosts reach the member's data without TLS. */
+  readonly plaintextUrls: readonly string[];
+  /** Undefined: derived at the start from the memory that the process may take. */
+  readonly memoryBudgetBytes: number | undefined;
   /**
-   * Whether the name in a gRPC client's certificate identifies its user. The name in a certificate from the cluster
-   * secret always does.
+   * The shortest silence after which followers replace a leader, in milliseconds. Undefined: the full `electionTimeout`.
    */
-  readonly clientCertAuth: boolean;
-  /** Whether to skip comparing a connecting peer's certificate with the members' peer URLs. */
-  readonly peerSkipClientSanVerification: boolean;
-  /** Whether other hosts may be reached without TLS. */
-  readonly allowPlaintext: boolean;
-  /** The URLs at which other hosts reach the member's data without TLS. Default: none. */
-  readonly plaintextUrls?: readonly string[];
-  /** Default: derived at the start from the memory that the process may take. */
-  readonly memoryBudgetBytes?: number;
-  /**
-   * The shortest silence after which followers replace a leader, in milliseconds. Default: the full `electionTimeout`.
-   */
-  readonly electionTimeoutMin?: number;
-  /** A leader hands over to a healthy member with a higher priority. Default: 0. */
-  readonly leaderPriority?: number;
+  readonly electionTimeoutMin: number | undefined;
   /** The directory for periodic snapshots. Null: none are saved. */
   readonly backupDir: string | null;
-  /** Default: there is no continuous backup. */
-  readonly continuousBackup?: ContinuousBackup;
-  /** Whether the member bootstraps an empty cluster even if the cluster's backup has data. Default: false. */
-  readonly startEmpty?: boolean;
-  /**
-   * Whether the member bootstraps a cluster only after its backup locations have responded, however long that takes.
-   * Default: false.
-   */
-  readonly waitForBackup?: boolean;
-  /** How passwords that are set at this member are hashed. Default: `scrypt`. */
-  readonly passwordHash?: 'scrypt' | 'bcrypt';
-  /** The cost of new bcrypt hashes. Default: 10. */
-  readonly bcryptCost?: number;
-  /** The format in which clients of etcd get snapshots. Default: `quorate`. */
-  readonly clientSnapshotFormat?: 'quorate' | 'etcd';
-  /** A request that takes longer than this many milliseconds is logged. 0 turns the logging off. Default: 100. */
-  readonly slowRequestThreshold?: number;
+  readonly continuousBackup: ContinuousBackup | undefined;
   /** Null: there is no audit log. */
   readonly auditLog: string | null;
   /** Null: the URLs that the member listens on. */
@@ -117,27 +71,21 @@ export type ServerConfiguration = Required<
    * The advertised peer URL, if `initialCluster` names another host for this member. `discoverMembers` compares the two
    * hosts.
    */
-  readonly peerUrlAlias?: string;
+  readonly peerUrlAlias: string | undefined;
   /**
-   * Whether `initialClusterToken` was set explicitly. If so, the member joins no cluster with another token. Default:
-   * false.
+   * Whether `initialClusterToken` was set explicitly. If so, the member joins no cluster with another token.
    */
-  readonly hasGivenToken?: boolean;
+  readonly hasGivenToken: boolean;
   /** The environment variable or configuration file line that set each option. */
-  readonly origins?: Origins;
+  readonly origins: Origins;
   /** Warnings about this configuration, for `quorate doctor`. The member does not log them. */
-  readonly warnings?: readonly string[];
+  readonly warnings: readonly string[];
   /** With `initialClusterState` `auto`, the ids are valid only if `initialCluster` names this member. */
   readonly memberId: MemberId;
   readonly clusterId: bigint;
   /** The initial members, this one included, sorted by id. */
   readonly members: readonly MemberAddress[];
 };
-
-type KeyWithDefault = {
-  [Key in OptionKey]: 'default' extends keyof (typeof options)[Key] ? Key : never;
-}[OptionKey];
-type PlainValues = Pick<ServerConfiguration, (KeyWithDefault | FrontOption) & keyof ServerConfiguration>;
 
 /** The fewest heartbeats in an election timeout. A single lost heartbeat must not cause an election. */
 const heartbeatsPerElectionTimeoutMin = 5;
@@ -147,10 +95,10 @@ const silenceDefault = { ms: 400, heartbeats: 4 };
 const heartbeatsPerSilenceMin = 3;
 
 /** Adds the defaults, checks the relations between options, and derives the ids. Throws `ConfigurationError`. */
-export function completeConfiguration(stated: StatedOptions): ServerConfiguration {
+export function completeConfiguration(stated: StatedOptions, origins: Origins = {}): ServerConfiguration {
   const problems: Problem[] = [];
   const values = withDefaults(stated);
-  const { memoryBudgetBytes, clientSnapshotFormat, slowRequestThreshold } = stated;
+  const { memoryBudgetBytes } = stated;
   const { name, listenClientUrls, listenPeerUrls } = values;
   const { url: peerUrl, alias } = ownPeerUrl(stated, name, listenPeerUrls, problems);
   const initialCluster = withOneUrlEach(stated.initialCluster ?? [{ name, peerUrl }]);
@@ -159,23 +107,20 @@ export function completeConfiguration(stated: StatedOptions): ServerConfiguratio
     dataDir: dataDirOf(stated),
     advertiseClientUrls: stated.advertiseClientUrls ?? null,
     initialAdvertisePeerUrls: [peerUrl],
-    ...(alias !== null && { peerUrlAlias: alias }),
+    peerUrlAlias: alias ?? undefined,
     initialCluster,
-    ...(stated.initialClusterToken !== undefined && { hasGivenToken: true }),
+    hasGivenToken: stated.initialClusterToken !== undefined,
     discovery: discoveryOf(stated, problems),
-    autoCompaction: autoCompactionOf(stated),
+    autoCompaction: autoCompactionOf(values),
     usesDefaultRetention: stated.autoCompactionRetention === undefined,
-    cors: stated.cors ?? [],
-    ...(memoryBudgetBytes !== undefined && { memoryBudgetBytes }),
-    ...shortestSilence(stated, values, problems),
+    memoryBudgetBytes,
+    electionTimeoutMin: shortestSilence(stated, values, problems),
     ...completeSecurity(stated, values, problems),
     backupDir: stated.backupDir ?? null,
-    ...continuousBackupOf(stated),
-    ...(stated.startEmpty === true && { startEmpty: true }),
-    ...(stated.waitForBackup === true && { waitForBackup: true }),
-    ...(clientSnapshotFormat !== undefined && { clientSnapshotFormat }),
-    ...(slowRequestThreshold !== undefined && { slowRequestThreshold }),
+    continuousBackup: continuousBackupOf({ ...stated, ...values }),
     auditLog: stated.auditLog ?? null,
+    origins,
+    warnings: [],
   };
   checkTiming(complete.heartbeatInterval, complete.electionTimeout, problems);
   checkBudget(memoryBudgetBytes, complete.maxRequestBytes, problems);
@@ -196,13 +141,11 @@ export function dataDirOf({ dataDir, name = options.name.default }: StatedOption
   return dataDir ?? `${name}.quorate`;
 }
 
-/** The options that enter the configuration unchanged, as stated or by default. A front has no URL by default. */
 function withDefaults(stated: StatedOptions): PlainValues {
   const values: Partial<Record<OptionKey, unknown>> = {};
   for (const key of frontOptions) values[key] = stated[key] ?? [];
   for (const [key, option] of Object.entries(options) as [OptionKey, object][]) {
-    const isCombined = key in tlsOptions || key === 'autoCompactionMode' || key === 'autoCompactionRetention';
-    if ('default' in option && !isCombined) values[key] = stated[key] ?? option.default;
+    if ('default' in option) values[key] = stated[key] ?? option.default;
   }
   return values as PlainValues;
 }
@@ -213,12 +156,8 @@ function completeSecurity(stated: StatedOptions, values: PlainValues, problems: 
   return {
     clientSecurity: transportSecurity(clientSide, stated, clientUrls, problems),
     peerSecurity: transportSecurity(peerSide, stated, { listenPeerUrls }, problems),
-    ...(stated.clusterSecretFile !== undefined && { clusterSecret: { file: stated.clusterSecretFile } }),
-    tls: tlsParameters(stated, problems),
-    clientCertAuth: stated.clientCertAuth ?? options.clientCertAuth.default,
-    peerSkipClientSanVerification:
-      stated.peerSkipClientSanVerification ?? options.peerSkipClientSanVerification.default,
-    allowPlaintext: plaintextRefusal(stated) === null,
+    clusterSecret: stated.clusterSecretFile === undefined ? undefined : { file: stated.clusterSecretFile },
+    tls: tlsParameters({ ...stated, ...values }, problems),
     plaintextUrls: exposedUrls({ ...clientUrls, listenPeerUrls }).map(([, url]) => url),
   };
 }
@@ -257,9 +196,10 @@ function discoveryOf(
   return { domain, suffix: suffix === '' ? null : suffix };
 }
 
-function autoCompactionOf(stated: StatedOptions): AutoCompactionPolicy | null {
-  const mode = stated.autoCompactionMode ?? options.autoCompactionMode.default;
-  const retention = stated.autoCompactionRetention ?? options.autoCompactionRetention.default;
+function autoCompactionOf({
+  autoCompactionMode: mode,
+  autoCompactionRetention: retention,
+}: PlainValues): AutoCompactionPolicy | null {
   if (retention.kind === 'number' && retention.number === 0) return null;
   if (mode === 'periodic') {
     const retentionMs = retention.kind === 'time' ? retention.ms : retention.number * 3_600_000;
@@ -283,7 +223,7 @@ function shortestSilence(
   stated: StatedOptions,
   { heartbeatInterval, electionTimeout, reads }: PlainValues,
   problems: Problem[],
-): Pick<ServerConfiguration, 'electionTimeoutMin'> {
+): number | undefined {
   const { electionTimeoutMin: statedMs } = stated;
   const leastMs = heartbeatInterval * heartbeatsPerSilenceMin;
   if (statedMs !== undefined && (statedMs < leastMs || statedMs > electionTimeout)) {
@@ -294,10 +234,9 @@ function shortestSilence(
     );
   }
   // A leader's read lease relies on followers waiting the full election timeout.
-  if (reads === 'lease') return {};
-  if (statedMs !== undefined) return { electionTimeoutMin: statedMs };
-  if (stated.electionTimeout !== undefined) return {};
-  return { electionTimeoutMin: Math.max(silenceDefault.ms, silenceDefault.heartbeats * heartbeatInterval) };
+  if (reads === 'lease') return undefined;
+  if (statedMs !== undefined || stated.electionTimeout !== undefined) return statedMs;
+  return Math.max(silenceDefault.ms, silenceDefault.heartbeats * heartbeatInterval);
 }
 
 function checkBudget(budgetBytes: number | undefined, requestBytes: number, problems: Problem[]): void {

@@ -1,5 +1,5 @@
 import { hostname, type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
-import { startWorker } from '@quorate/protocol/internal';
+import { startWorker } from '@quorate/protocol/runtime';
 
 /** What a member can find out about the machine that it runs on. */
 export interface Host {

@@ -1,4 +1,4 @@
-import { hasSecretText, MalformedValue } from '@quorate/protocol/internal';
+import { hasSecretText, MalformedValue } from '@quorate/text';
 import { commonNameList, hostNameList } from './allow-list.ts';
 import { cipherSuiteList } from './cipher-suites.ts';
 import { derivedOption, option } from './option.ts';
@@ -30,11 +30,10 @@ export const tlsOptions = {
   allowPlaintext: option({
     name: 'allow-plaintext',
     type: trueOrFalse,
-    default: true,
-    summary:
-      'Allows `http://` URLs that other hosts can reach, with a warning. With TLS or token options, the default is `false`.',
+    default: false,
+    summary: 'Allows `http://` and `memcached://` URLs that other hosts can reach.',
     reason:
-      'Anyone on the network can then read and change everything, so use it only in a network that you trust completely. Set it to `false` to make sure that the member never starts like that.',
+      'Without it, a member with such a URL does not start. With it, anyone on the network can read and change everything, so use it only in a network that you trust completely.',
   }),
   certFile: derivedOption({
     name: 'cert-file',

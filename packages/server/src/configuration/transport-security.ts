@@ -1,4 +1,4 @@
-import { type Advice, advice, setting, type Wording } from '@quorate/protocol/internal';
+import { type Advice, advice, setting, type Wording } from '@quorate/text';
 import type { Problem } from './configuration-error.ts';
 import { isExposed, parseUrl } from './network-address.ts';
 import { type FrontOption, options, type OptionKey, type StatedOptions } from './options.ts';
@@ -80,27 +80,12 @@ export const peerSide: SecurityOptionNames = {
   allowedNames: 'peerCertAllowedCn',
 };
 
-/**
- * The options that show that the operator expects protection. TLS versions and cipher suites are not listed, because
- * etcd's sample file sets them without using TLS.
- */
-const protectingOptions: readonly OptionKey[] = [
-  ...[clientSide, peerSide].flatMap((side) =>
-    Object.values(side)
-      .flat()
-      .filter((option) => option !== null),
-  ),
-  'clusterSecretFile',
-  'authToken',
-  'authTokenTtl',
-];
-
 /** The stated URLs, grouped by option. */
 export type StatedUrls = { readonly [Key in UrlKey]?: readonly string[] };
 
 /**
  * How connections at these URLs are secured. Null if the member has no certificate for them. Adds a problem if a
- * certificate is missing, or if one of the URLs has no TLS although TLS is required: see `plaintextRefusal`.
+ * certificate is missing.
  */
 export function transportSecurity(
   side: SecurityOptionNames,
@@ -119,19 +104,6 @@ export function transportSecurity(
   if (secure !== undefined && !hasCertificate) {
     const [option, url] = secure;
     report(advice`${nameOf(option)} has ${url}; set ${nameOf(certificate)} and ${nameOf(key)} as well`);
-  }
-  const [exposed] = exposedUrls(urls);
-  const refusal = plaintextRefusal(stated);
-  if (exposed !== undefined && refusal !== null) {
-    const [option, url] = exposed;
-    const scheme = url.replace(/:.*/, 's');
-    const remedy =
-      stated.clusterSecretFile === undefined
-        ? advice`${{ kind: 'use-tls', option: options[option].name, scheme }} ${nameOf(certificate)} and ${nameOf(key)}`
-        : `write ${scheme}://`;
-    report(
-      advice`${nameOf(option)} has ${url}, where everyone on the network could read and change what is sent, although ${refusal}; ${remedy}, or set ${nameOf('allowPlaintext')} to true if you trust the network`,
-    );
   }
   const authorities = stated[side.authorities] ?? stated.clusterSecretFile ?? null;
   // Without a CA file, etcd trusts the system's CAs, which sign for anybody. Without TLS, `riskyValues` warns instead.
@@ -160,18 +132,6 @@ export function transportSecurity(
 }
 
 /**
- * Why the member must not talk to other hosts without TLS. Null if plaintext is allowed. An operator who configures
- * certificates or tokens expects protection, so an `http://` URL beside them is probably a mistake.
- */
-export function plaintextRefusal(stated: StatedOptions): Advice | null {
-  if (stated.allowPlaintext !== undefined) {
-    return stated.allowPlaintext ? null : advice`${nameOf('allowPlaintext')} is false`;
-  }
-  const found = protectingOptions.find((option) => !isUnset(stated[option]));
-  return found === undefined ? null : advice`${nameOf(found)} is set`;
-}
-
-/**
  * The plaintext URLs that other hosts can reach, each with its option. Metrics URLs are exempt, because they give no
  * access to the data.
  */
@@ -186,8 +146,11 @@ export function checksOfCallers(side: SecurityOptionNames, stated: StatedOptions
   );
 }
 
-export function tlsParameters(stated: StatedOptions, problems: Problem[]): TlsParameters {
-  const minVersion = stated.tlsMinVersion ?? options.tlsMinVersion.default;
+export function tlsParameters(
+  stated: StatedOptions & Required<Pick<StatedOptions, 'tlsMinVersion' | 'selfSignedCertValidity'>>,
+  problems: Problem[],
+): TlsParameters {
+  const minVersion = stated.tlsMinVersion;
   const maxVersion = stated.tlsMaxVersion ?? null;
   if (maxVersion !== null && maxVersion < minVersion) {
     const message = advice`${nameOf('tlsMaxVersion')} ${maxVersion} is older than ${nameOf('tlsMinVersion')} ${minVersion}; leave one of them out`;
@@ -197,7 +160,7 @@ export function tlsParameters(stated: StatedOptions, problems: Problem[]): TlsPa
     minVersion,
     maxVersion,
     cipherSuites: stated.cipherSuites ?? null,
-    selfSignedYears: stated.selfSignedCertValidity ?? options.selfSignedCertValidity.default,
+    selfSignedYears: stated.selfSignedCertValidity,
   };
 }
 

@@ -65,7 +65,7 @@ export const memberName: ValueType<string> = textual({
   parseText: (value) => {
     if (!/^[A-Za-z0-9][A-Za-z0-9._-]{0,219}$/.test(value)) {
       throw new MalformedValue(
-        `"${value}" is no member name; use up to 220 letters, digits, ".", "_" and "-", such as n1`,
+        `${JSON.stringify(value)} is no member name; use up to 220 letters, digits, ".", "_" and "-", such as n1`,
       );
     }
     return value;

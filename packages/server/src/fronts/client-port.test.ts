@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, Socket } from 'node:net';
 import { test } from 'node:test';
-import { FairPool } from '@quorate/api/internal';
+import { FairPool } from '@quorate/api';
 import { TLSSocket } from 'node:tls';
 import { ManualClock } from '@quorate/replica/testing';
 import { SystemClock } from '../platform/system-clock.ts';

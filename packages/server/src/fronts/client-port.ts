@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { type FairPool, methodDescriptions, ProposalOrder } from '@quorate/api/internal';
+import { type FairPool, methodDescriptions, ProposalOrder } from '@quorate/api';
 import type { Clock } from '@quorate/replica';
 import { idleMaxMs } from '../network/listen/idle-connections.ts';
 import { sniffProtocol } from '../network/listen/protocol-sniffer.ts';

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import type { FairPool } from '@quorate/api/internal';
+import type { FairPool } from '@quorate/api';
 import { IdleConnections } from '../network/listen/idle-connections.ts';
 import { isSecure } from '../network/tls/is-secure.ts';
 

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import type { Api, ApiOptions, FairPool } from '@quorate/api/internal';
+import type { Api, ApiOptions, FairPool } from '@quorate/api';
 import type { MemoryBudget } from '../configuration/memory-budget.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import type { MetricsText } from '../observability/metrics/member-registry.ts';

@@ -1,4 +1,4 @@
-import { Api, FairPool, shareWarning } from '@quorate/api/internal';
+import { Api, FairPool, shareWarning } from '@quorate/api';
 import type { Clock } from '@quorate/replica';
 import { normalizedUrl } from '../configuration/network-address.ts';
 import type { FrontOption } from '../configuration/options.ts';

@@ -2,7 +2,7 @@ import { EventEmitter } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
-import type { HttpExchange } from '@quorate/grpc/internal';
+import type { HttpExchange } from '@quorate/grpc';
 
 type ResponseHeaders = Readonly<Record<string, string | number>>;
 

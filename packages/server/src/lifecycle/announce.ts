@@ -1,4 +1,4 @@
-import { advice, logged, setting } from '@quorate/protocol/internal';
+import { advice, logged, setting } from '@quorate/text';
 import type { Logger, ReplicaStatus } from '@quorate/replica';
 import type { MemoryBudget } from '../configuration/memory-budget.ts';
 import { isLocal, parseUrl } from '../configuration/network-address.ts';
@@ -41,7 +41,7 @@ export function announce(
     { clientUrls, peerUrls },
     `listening for clients on ${listed(clientUrls)} and for members on ${listed(peerUrls)}`,
   );
-  const { clientSecurity, peerSecurity, plaintextUrls = [] } = configuration;
+  const { clientSecurity, peerSecurity, plaintextUrls } = configuration;
   for (const url of plaintextUrls) {
     const remedy = 'make certificates with "quorate certs create", unless you trust the network completely';
     logger.warn(

@@ -2,18 +2,19 @@ import { existsSync } from 'node:fs';
 import { readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { type Engine, EngineError } from '@quorate/kv';
 import {
   appliedIndexIn,
   copyDirectoryName,
+  type Engine,
   EngineCopy,
+  EngineError,
   fileSystemError,
   removeUnfinishedCopy,
   syncDirectory,
   syncFile,
-} from '@quorate/kv/internal';
+} from '@quorate/kv';
 import type { Logger } from '@quorate/replica';
-import { StoreOwner } from '@quorate/storage/internal/owner';
+import { StoreOwner } from '@quorate/storage/owner';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { ServerError } from '../server-error.ts';
 import { openEngine } from './engine.ts';
@@ -28,6 +29,8 @@ const mainFileOf = { sqlite: 'store.sqlite', lmdb: 'data.mdb' } as const;
 type StoredEngine = keyof typeof filesOf;
 const engines = Object.keys(filesOf) as readonly StoredEngine[];
 const reportEveryMs = 5_000;
+
+type EngineLogger = Pick<Logger, 'info' | 'warn'>;
 
 type Change = {
   readonly from: StoredEngine;
@@ -69,6 +72,20 @@ export async function changeEngine(
       ? error
       : fileSystemError(error, directory);
   }
+}
+
+/**
+ * Opens the engine in `directory` that has applied the most entries, or an empty engine in memory if there is none.
+ * Rejects with an EngineError or a ServerError.
+ */
+export async function openStoredEngine(directory: string, logger: EngineLogger): Promise<Engine> {
+  await discardMarked(directory, logger);
+  let newest: { name: StoredEngine; index: number } | null = null;
+  for (const name of engines) {
+    const index = await indexIn(name, directory);
+    if (index > (newest?.index ?? 0)) newest = { name, index };
+  }
+  return openEngine(newest?.name ?? 'memory', directory, { owner: ownerOf(directory) });
 }
 
 async function move(change: Change): Promise<void> {
@@ -154,7 +171,7 @@ async function whileSegmentsAreVoid(directory: string, work: () => Promise<void>
  * SQLite and LMDB. Earlier releases ignore the marker, so a marked copy may have received writes that exist nowhere
  * else. Such a copy is quarantined: it is kept, but not used, because it may lack keys.
  */
-async function discardMarked(directory: string, logger: Logger): Promise<void> {
+async function discardMarked(directory: string, logger: EngineLogger): Promise<void> {
   const markerOf = (engine: StoredEngine): string => join(directory, `discard-${engine}`);
   if (existsSync(markerOf('segments'))) await discard('segments', directory);
   for (const engine of ['sqlite', 'lmdb'] as const) {

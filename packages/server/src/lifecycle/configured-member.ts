@@ -1,10 +1,11 @@
-import { Store } from '@quorate/kv';
-import { firstRaisedVersion } from '@quorate/kv/internal';
+import { firstRaisedVersion, Store } from '@quorate/kv';
 import { type Configuration, productionRaftOptions, toMemberId } from '@quorate/raft';
 import {
   type BackupOptions,
   type Clock,
+  createdWithout,
   defaultTransferLimits,
+  defaultVersionPolicy,
   type Logger,
   type MemberData,
   openMember,
@@ -12,11 +13,10 @@ import {
   type Random,
   type Replica,
   type ReplicaLimits,
+  sourcesOf,
 } from '@quorate/replica';
-import { defaultVersionPolicy, sourcesOf } from '@quorate/replica/internal';
-import { DataDirectory, type FileSystem, type Identity } from '@quorate/storage';
-import { hasUnfinishedRestore } from '@quorate/storage/internal';
-import { StoreOwner } from '@quorate/storage/internal/owner';
+import { DataDirectory, type FileSystem, hasUnfinishedRestore, type Identity } from '@quorate/storage';
+import { StoreOwner } from '@quorate/storage/owner';
 import { bootstrapConfiguration, tokenHashOf } from '../configuration/cluster-identity.ts';
 import { logSizes } from '../configuration/log-sizes.ts';
 import type { MemoryBudget } from '../configuration/memory-budget.ts';
@@ -34,9 +34,11 @@ import { memberIdentity } from './joining/member-identity.ts';
 import { nameTheDifference } from './joining/name-the-difference.ts';
 import { admitCaller } from './joining/peer-admission.ts';
 import { refuseEtcdData } from './joining/refuse-etcd-data.ts';
+import { backupOptionsOf } from './joining/refuse-older-history.ts';
 import { startAfterUnfinishedRestore } from './joining/start-after-restore.ts';
 import type { Listener } from '../network/listen/listener.ts';
 import { withReplacement } from './log-damage.ts';
+import { preloadOptions } from './preload-options.ts';
 import { MeasuredEngine } from '../observability/metrics/measured-engine.ts';
 import { measuredFileSystem } from '../observability/metrics/measured-file-system.ts';
 import type { MemberRegistry } from '../observability/metrics/member-registry.ts';
@@ -100,6 +102,7 @@ export async function openConfiguredMember(
         ...defaultVersionPolicy,
         isHeld: configuration.holdClusterVersion,
         delayMs: configuration.clusterVersionDelay,
+        olderSuccessor: () => host.directoryHost?.olderSuccessor() ?? null,
       },
       raft: raftOptions(configuration, budget),
       health: healthOptions(configuration),
@@ -142,11 +145,14 @@ async function identityOf(
   if (found === null) await refuseEtcdData(host.fileSystem, configuration.dataDir);
   const needsDns = found === null || configuration.peerUrlAlias !== undefined;
   const known = needsDns ? await initialMembers() : configuration;
-  return memberIdentity(known, found, async () => {
+  const identity = await memberIdentity(known, found, async () => {
     const options = { ...host, configuration: known };
     const isUnfinished = await hasUnfinishedRestore(host.fileSystem, configuration.dataDir);
     return isUnfinished ? startAfterUnfinishedRestore(options) : bootstrapOrJoin(options);
   });
+  if (found !== null || identity.joinedAt !== undefined) return identity;
+  const given = backupOptionsOf(configuration);
+  return { ...identity, ...createdWithout(given, configuration.startEmpty, host.clock.wallMs()) };
 }
 
 /**
@@ -195,7 +201,7 @@ async function openStore(
   { engine: name, maxTxnOps, dataDir }: ServerConfiguration,
   directory: string,
   engineLogBytes: number,
-  { clock, logger, metrics, signal, budget: { bytes, counts } }: MemberHost,
+  { clock, logger, metrics, signal, isEmbedded, memoryBytes, budget: { bytes, counts } }: MemberHost,
 ): Promise<Store> {
   await changeEngine(name, directory, logger, signal);
   const opened = await openEngine(name, directory, {
@@ -208,7 +214,7 @@ async function openStore(
   });
   const engine = new MeasuredEngine(opened, clock, metrics);
   try {
-    return Store.open(engine, {
+    const store = Store.open(engine, {
       transactionMaxOperations: maxTxnOps,
       readsMaxBytes: bytes.reads,
       listCacheMaxBytes: bytes.listCache,
@@ -218,6 +224,8 @@ async function openStore(
         longRangesMaxBytes: bytes.watchRanges,
       },
     });
+    void opened.preload?.(preloadOptions(isEmbedded === true, memoryBytes));
+    return store;
   } catch (error) {
     await engine.close();
     throw error;
@@ -297,7 +305,7 @@ function raftOptions(
   };
 }
 
-function healthOptions({ electionTimeoutMin, leaderPriority = 0 }: ServerConfiguration) {
+function healthOptions({ electionTimeoutMin, leaderPriority }: ServerConfiguration) {
   return { leaderPriority, ...(electionTimeoutMin !== undefined && { silenceMinMs: electionTimeoutMin }) };
 }
 

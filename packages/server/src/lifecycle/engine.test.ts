@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { StoreOwner } from '@quorate/storage/internal/owner';
+import { StoreOwner } from '@quorate/storage/owner';
 import { openEngine } from './engine.ts';
 
 const skip = process.geteuid?.() !== 0 && 'it needs root';

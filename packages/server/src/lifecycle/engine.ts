@@ -1,12 +1,13 @@
+import { existsSync } from 'node:fs';
 import { type Engine, MemoryEngine } from '@quorate/kv';
-import { importOnce } from '@quorate/protocol/internal';
-import { isError } from '@quorate/protocol/internal/realms';
-import type { StoreOwner } from '@quorate/storage/internal/owner';
+import { importOnce } from '@quorate/protocol/runtime';
+import { isError } from '@quorate/protocol/realms';
+import type { StoreOwner } from '@quorate/storage/owner';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { ServerError } from '../server-error.ts';
 
 export const importSqlite = importOnce(async () => import('@quorate/kv/sqlite'));
-export const importSegments = importOnce(async () => import('@quorate/kv/internal/segments'));
+export const importSegments = importOnce(async () => import('@quorate/kv/segments'));
 const importLmdbModule = importOnce(async () => import('@quorate/kv/lmdb'));
 
 /**
@@ -40,13 +41,21 @@ export async function openEngine(
   }
 }
 
-export async function importLmdb(): Promise<typeof import('@quorate/kv/lmdb')> {
+/** Loads lmdb if a start needs it: as the engine, or to copy its data into `segments`. Rejects with a `ServerError`. */
+export async function importLmdbIfNeeded({ engine, dataDir }: ServerConfiguration): Promise<void> {
+  if (engine === 'lmdb' || (engine === 'segments' && existsSync(`${dataDir}/state/data.mdb`)))
+    await importLmdb();
+}
+
+async function importLmdb(): Promise<typeof import('@quorate/kv/lmdb')> {
   try {
-    return await importLmdbModule();
+    const module = await importLmdbModule();
+    module.LmdbEngine.load();
+    return module;
   } catch (error) {
     if (error instanceof ServerError) throw error;
     const reason = isError(error) ? error.message.split('\n')[0] : String(error);
-    const message = `the engine lmdb cannot be loaded: install the package lmdb, or choose engine sqlite (${reason})`;
+    const message = `the engine lmdb cannot be loaded: install the package lmdb with "npm install lmdb@latest", and add -g if Quorate is installed globally (${reason})`;
     throw new ServerError('engine-unavailable', message, error);
   }
 }

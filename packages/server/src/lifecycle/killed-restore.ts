@@ -1,8 +1,7 @@
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { scratchPrefix } from '@quorate/backup/internal/source';
-import type { FileSystem } from '@quorate/storage';
-import { hasUnfinishedRestore } from '@quorate/storage/internal';
+import { scratchPrefix } from '@quorate/backup/source';
+import { type FileSystem, hasUnfinishedRestore } from '@quorate/storage';
 
 const scratchName = new RegExp(`^${scratchPrefix}[a-zA-Z\\d]{6}$`);
 

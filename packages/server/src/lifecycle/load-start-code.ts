@@ -1,10 +1,10 @@
-import { existsSync } from 'node:fs';
-import { importOnce } from '@quorate/protocol/internal';
+import { importOnce } from '@quorate/protocol/runtime';
 import { importJwtTokens } from '../authentication/open-tokens.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { importCertificates } from '../network/tls/credentials.ts';
 import { importSecretCredentials } from '../network/tls/current-credentials.ts';
-import { importLmdb, importSegments, importSqlite } from './engine.ts';
+import { importSegments, importSqlite } from './engine.ts';
+import { importRecovery } from './recovery/restart-alone.ts';
 
 export const importExportStream = importOnce(async () => import('./backup/export-stream.ts'));
 export const importGuardBackups = importOnce(async () => import('./backup/guard-backups.ts'));
@@ -16,14 +16,13 @@ export const importMemberBackup = importOnce(async () => import('./backup/member
  * missing module is reported by the start that needs it.
  */
 export async function loadStartCode(configuration: ServerConfiguration): Promise<void> {
-  const { engine, continuousBackup, backupDir, clientSecurity, peerSecurity } = configuration;
+  const { continuousBackup, backupDir, clientSecurity, peerSecurity } = configuration;
   await Promise.allSettled([
     // A start also opens the engine that the previous host used, to migrate its data.
     importSqlite(),
     importSegments(),
-    (engine === 'lmdb' || (engine === 'segments' && existsSync(`${configuration.dataDir}/state/data.mdb`))) &&
-      importLmdb(),
     (clientSecurity !== null || peerSecurity !== null) && importCertificates(),
+    configuration.forceNewCluster && importRecovery(),
     configuration.clusterSecret !== undefined && importSecretCredentials(),
     configuration.authToken.kind !== 'simple' && importJwtTokens(),
     configuration.clientSnapshotFormat === 'etcd' && importExportStream(),

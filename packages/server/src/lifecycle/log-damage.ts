@@ -1,4 +1,4 @@
-import { advice, carryAdvice } from '@quorate/protocol/internal';
+import { advice, carryAdvice } from '@quorate/text';
 import { DataDirectory, type FileSystem, StorageError } from '@quorate/storage';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 

@@ -1,5 +1,5 @@
-import { planRestore, type RestorePlan } from '@quorate/backup/internal/reader';
-import type { Source } from '@quorate/backup/internal/source';
+import { planRestore, type RestorePlan } from '@quorate/backup/reader';
+import type { Source } from '@quorate/backup/source';
 import type { Identity } from '@quorate/storage';
 import { restoredClusterId } from '../configuration/cluster-identity.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';

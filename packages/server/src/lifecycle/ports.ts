@@ -1,5 +1,4 @@
-import type { Clock, Logger } from '@quorate/replica';
-import type { CleanupStack } from '@quorate/replica/internal';
+import type { CleanupStack, Clock, Logger } from '@quorate/replica';
 import type { MemoryBudget } from '../configuration/memory-budget.ts';
 import { type FrontOption, frontOptions, options } from '../configuration/options.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';

@@ -1,12 +1,12 @@
-import { DataDirectory } from '@quorate/storage';
-import { finishReplacement } from '@quorate/storage/internal';
+import { DataDirectory, finishReplacement } from '@quorate/storage';
 import { logSizes } from '../configuration/log-sizes.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import type { MemberHost } from './configured-member.ts';
-import { importLmdb } from './engine.ts';
+import { importLmdbIfNeeded } from './engine.ts';
 import { discardFalseStart } from './joining/discard-false-start.ts';
 import { memberIdentity } from './joining/member-identity.ts';
 import { refuseLoneStart } from './joining/refuse-lone-start.ts';
+import { refuseOlderHistory } from './joining/refuse-older-history.ts';
 import { type Loss, replaceMember } from './joining/replace-member.ts';
 import { forgetReplacementRequest } from './joining/replacement-request.ts';
 import { withReplacement } from './log-damage.ts';
@@ -23,7 +23,7 @@ export async function prepareData(
   host: MemberHost,
   loss: Loss | null,
 ): Promise<void> {
-  if (configuration.engine === 'lmdb') await importLmdb();
+  await importLmdbIfNeeded(configuration);
   if (loss !== null) return replaceMember(loss, { ...host, configuration: await initialMembers() });
   const options = { ...host, configuration };
   const { segmentMaxBytes } = logSizes(configuration);
@@ -36,6 +36,7 @@ export async function prepareData(
   const known = configuration.peerUrlAlias === undefined ? configuration : await initialMembers();
   // The directory belongs to another member. Opening it fails later, with an error that names the difference.
   if ((await memberIdentity(known, found, async () => null)) !== found) return;
+  await refuseOlderHistory(found, host);
   await refuseLoneStart(found, { ...options, initialMembers }).catch(async (error: unknown) => {
     throw await withReplacement(error, configuration, host.fileSystem);
   });

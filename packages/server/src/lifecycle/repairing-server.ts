@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { performance } from 'node:perf_hooks';
-import type { ApiMethod } from '@quorate/api/internal';
-import { isError, toError } from '@quorate/protocol/internal/realms';
+import type { ApiMethod } from '@quorate/api';
+import { isError, toError } from '@quorate/protocol/realms';
 import { isStateDamage, type Logger, type ReplicaStatus } from '@quorate/replica';
 import type { Loss } from './joining/replace-member.ts';
 import type { RunningServer } from './running-server.ts';
@@ -84,6 +84,10 @@ export class RepairingServer implements RunningServer {
 
   peers(): ReturnType<RunningServer['peers']> {
     return this.#server.peers();
+  }
+
+  versionObstacle(): string | null {
+    return this.#server.versionObstacle();
   }
 
   async close(): Promise<void> {

@@ -3,7 +3,7 @@ import { mkdir, mkdtempDisposable, readdir, readFile, rm, writeFile } from 'node
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { openSource } from '@quorate/backup/internal/source';
+import { openSource } from '@quorate/backup/source';
 import { diskWith, realSnapshot } from '@quorate/backup/testing';
 import { parseConfiguration } from '../configuration/parse-configuration.ts';
 import { SystemClock } from '../platform/system-clock.ts';

@@ -1,21 +1,22 @@
 import { existsSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
-import type { EtcdSummary } from '@quorate/backup/internal/files';
-import type { Source } from '@quorate/backup/internal/source';
+import type { EtcdSummary } from '@quorate/backup/files';
+import { defaultBumpRevision } from '@quorate/backup/reader';
+import type { Source } from '@quorate/backup/source';
 import { restoredContent, SnapshotError, type SnapshotSummary, summarizeSnapshot } from '@quorate/kv';
-import type { Wording } from '@quorate/protocol/internal';
+import { advice, flags, type Wording } from '@quorate/text';
 import { toLogIndex, toTerm } from '@quorate/raft';
 import { foundLog, type Random } from '@quorate/replica';
 import {
   DataDirectory,
   type FileSystem,
+  plainPath,
   SnapshotDirectory,
   type SnapshotHeader,
   StorageError,
   WriteAheadLog,
 } from '@quorate/storage';
-import { plainPath } from '@quorate/storage/internal';
-import { StoreOwner } from '@quorate/storage/internal/owner';
+import { StoreOwner } from '@quorate/storage/owner';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { bootstrapConfiguration } from '../configuration/cluster-identity.ts';
 import { ConfigurationError } from '../configuration/configuration-error.ts';
@@ -29,6 +30,8 @@ import { originOf, planCluster } from './plan-cluster.ts';
 
 export type RestoredBackup = SnapshotSummary & {
   readonly clusterId: bigint;
+  /** The number by which the revision was raised. */
+  readonly bumpRevision: number;
   /** The revision bump that was used. Set only if earlier restores required more than the requested bump. */
   readonly raisedBump?: number;
   /** What the source contained. Set only if the source is from etcd. */
@@ -59,8 +62,9 @@ const restoredAt = { index: toLogIndex(1), term: toTerm(1) };
 export async function restore(
   source: Source,
   configuration: ServerConfiguration,
-  options: Pick<Restoration, 'bumpRevision' | 'warn'> & { readonly dns?: Dns },
+  options: Pick<Restoration, 'warn'> & { readonly bumpRevision?: number | undefined; readonly dns?: Dns },
 ): Promise<RestoredBackup> {
+  const bumpRevision = options.bumpRevision ?? defaultBumpFor(source);
   const { name, discovery, initialClusterState } = configuration;
   const parts = { dns: options.dns ?? new SystemDns(), clock: new SystemClock(), signal: undefined };
   const initialMember =
@@ -82,7 +86,11 @@ export async function restore(
   try {
     const host = { fileSystem: new NodeFileSystem(StoreOwner.of(dataDir)), random: new SystemRandom() };
     await clearKilledRestore(host.fileSystem, dataDir);
-    return await createDirectory(source, { ...initialMember, dataDir }, { ...options, ...host });
+    return await createDirectory(
+      source,
+      { ...initialMember, dataDir },
+      { ...options, ...host, bumpRevision },
+    );
   } catch (error) {
     // A point-in-time restore may have built its scratch state in the directory.
     if (source.kind === 'moment') await source[Symbol.asyncDispose]();
@@ -91,6 +99,15 @@ export async function restore(
     if (isNew && !isLocked && existsSync(dataDir)) await removeVacant(dataDir);
     throw error;
   }
+}
+
+/** A restore of etcd's data may be a move or a recovery, and only the user knows which. */
+function defaultBumpFor(source: Source): number {
+  if (source.kind !== 'etcd') return defaultBumpRevision;
+  const keep = flags({ 'bump-revision': 0 });
+  const bump = flags({ 'bump-revision': defaultBumpRevision });
+  const message = advice`${source.name} has etcd's data, so choose a revision bump. If etcd took no write after this state, add ${keep}, which keeps revisions and history. If later writes are lost, add ${bump}, which compacts the history, and keeps revisions and fencing tokens from being reused`;
+  throw new ConfigurationError([{ source: null, message }]);
 }
 
 /**
@@ -136,6 +153,7 @@ export async function createDirectory(
   return {
     ...summary,
     clusterId,
+    bumpRevision,
     ...raised,
     ...(source.kind === 'etcd' && { etcd: await source.etcd.summary() }),
   };

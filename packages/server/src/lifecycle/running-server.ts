@@ -1,4 +1,4 @@
-import type { ApiMethod } from '@quorate/api/internal';
+import type { ApiMethod } from '@quorate/api';
 import type { ReplicaStatus } from '@quorate/replica';
 import type { PeerConnection } from '../network/peer/tcp-peer-transport.ts';
 
@@ -28,6 +28,8 @@ export type RunningServer = {
   readMetrics(): Promise<string>;
   /** The peers that this member knows. `problem` says why a peer is unreachable, and is null if it is connected. */
   peers(): readonly Pick<PeerConnection, 'id' | 'name' | 'urls' | 'problem'>[];
+  /** Which members prevent the raise of the cluster version that this member needs to serve. Null if none does. */
+  versionObstacle(): string | null;
   /**
    * Refuses new calls, waits for running calls to end, and closes the member, its log, its data and all connections.
    * Idempotent.

@@ -5,7 +5,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { connect } from 'node:tls';
 import { CertificateAuthority, type CertifiedKey } from '@quorate/certificates';
-import { ClusterSecret } from '@quorate/certificates/internal';
+import { ClusterSecret } from '@quorate/certificates/secret';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { parseConfiguration } from '../configuration/parse-configuration.ts';
 import { until } from '../testing/until.ts';

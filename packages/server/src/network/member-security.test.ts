@@ -5,7 +5,7 @@ import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { connect as connectSecurely } from 'node:tls';
-import { FairPool, type ApiMethod } from '@quorate/api/internal';
+import { FairPool, type ApiMethod } from '@quorate/api';
 import { CertificateAuthority } from '@quorate/certificates';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { parseConfiguration } from '../configuration/parse-configuration.ts';

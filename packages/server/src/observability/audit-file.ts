@@ -1,7 +1,7 @@
 import { access, constants, open, stat } from 'node:fs/promises';
 import { dirname, relative } from 'node:path';
-import { advice, setting } from '@quorate/protocol/internal';
-import { codeOf, messageOf } from '@quorate/protocol/internal/realms';
+import { advice, setting } from '@quorate/text';
+import { codeOf, messageOf } from '@quorate/protocol/realms';
 import { ServerError } from '../server-error.ts';
 
 /** Rejects as `AuditLog.open` would once the data directory exists, but creates nothing. */

@@ -4,7 +4,7 @@ import { mkdtemp, mkdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, test } from 'node:test';
-import type { AuditEvent } from '@quorate/api/internal';
+import type { AuditEvent } from '@quorate/api';
 import { RecordingLogger } from '@quorate/api/testing';
 import { ManualClock } from '@quorate/replica/testing';
 import { until } from '../testing/until.ts';

@@ -1,7 +1,7 @@
-import { type AuditedCalls, type AuditEvent, auditLine, isAudited } from '@quorate/api/internal';
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { type AuditedCalls, type AuditEvent, auditLine, isAudited } from '@quorate/api';
+import { messageOf } from '@quorate/protocol/realms';
 import type { Clock, Logger, Timer } from '@quorate/replica';
-import type { StoreOwner } from '@quorate/storage/internal/owner';
+import type { StoreOwner } from '@quorate/storage/owner';
 import { open } from 'node:fs/promises';
 import { refuse } from './audit-file.ts';
 

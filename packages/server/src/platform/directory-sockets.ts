@@ -1,5 +1,5 @@
 /**
- * `@quorate/server/internal/directory-sockets`: the sockets of a shared data directory, for the processes that connect
+ * `@quorate/server/directory-sockets`: the sockets of a shared data directory, for the processes that connect
  * to them. This module loads nothing of the server, and can change in any release. On Windows the sockets are named
  * pipes, and each socket file contains the name of its pipe.
  */
@@ -8,8 +8,8 @@ import { constants } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { unmocked, withSocketPath } from '@quorate/grpc/internal/socket-path';
-import { codeOf } from '@quorate/protocol/internal/realms';
+import { unmocked, withSocketPath } from '@quorate/grpc/socket-path';
+import { codeOf } from '@quorate/protocol/realms';
 
 export { withSocketPath };
 export { resolveLinks } from './resolve-links.ts';

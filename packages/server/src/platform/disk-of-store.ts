@@ -1,5 +1,5 @@
 import type { FileSystem } from '@quorate/storage';
-import { StoreOwner } from '@quorate/storage/internal/owner';
+import { StoreOwner } from '@quorate/storage/owner';
 import { NodeFileSystem } from '@quorate/storage/node';
 
 /**

@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises';
 import type { Clock, Logger, Timer } from '@quorate/replica';
 import {
+  diskErrorCode,
   type File,
   type FileLock,
   type FileSystem,
@@ -8,7 +9,6 @@ import {
   type OpenMode,
   StorageError,
 } from '@quorate/storage';
-import { diskErrorCode } from '@quorate/storage/internal';
 
 const checkIntervalMs = 1_000;
 /** A process that merely asks for the lock can make one renewal fail. */

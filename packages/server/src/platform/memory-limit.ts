@@ -4,11 +4,31 @@ import { totalmem } from 'node:os';
 /** The address space that an engine's threads reserve and never touch. The threads start after the limit is read. */
 const threadsReserveBytes = 64 * 1024 * 1024;
 
-/** The most memory that this process can get, in bytes: that of the host, or the limit of its container or of `ulimit`. */
+/** The most memory that this process can get, in bytes: that of the host, or the limit of a cgroup or of `ulimit`. */
 export function memoryLimitBytes(): number {
   // Without a limit, Node.js reports 0 or a huge number.
   const constrained = process.constrainedMemory() || Infinity;
-  return Math.min(totalmem(), constrained, ulimitBytes(readOwn('limits'), readOwn('status')));
+  const ulimit = ulimitBytes(readOwn('limits'), readOwn('status'));
+  return Math.min(totalmem(), constrained, cgroupLimitBytes(readOwn('cgroup'), '/sys/fs/cgroup'), ulimit);
+}
+
+/**
+ * The lowest memory limit of a cgroup and its parents, or Infinity. The kernel enforces all of them, but Node.js reports
+ * only that of the process's own cgroup. `membership` is the content of /proc/self/cgroup.
+ */
+export function cgroupLimitBytes(membership: string, mount: string): number {
+  const version1 = /^\d+:memory:(.*)$/m.exec(membership)?.[1];
+  const names = (version1 ?? /^0::(.*)$/m.exec(membership)?.[1])?.split('/') ?? [];
+  // The process is outside its cgroup namespace, so none of its parents is mounted.
+  if (names.includes('..')) return Infinity;
+  const limits = names.flatMap((_, depth) => {
+    const group = names.slice(0, depth + 1).join('/');
+    if (version1 === undefined)
+      return ['max', 'high'].map((kind) => /^(\d+)$/m.exec(read(`${mount}${group}/memory.${kind}`)));
+    // This line also covers the parents that a container cannot see.
+    return [/^hierarchical_memory_limit (\d+)$/m.exec(read(`${mount}/memory${group}/memory.stat`))];
+  });
+  return Math.min(...limits.map((match) => Number(match?.[1] ?? Infinity)));
 }
 
 /**
@@ -27,8 +47,12 @@ export function ulimitBytes(limits: string, status: string): number {
 
 /** Reads a file in /proc/self. Empty if the file does not exist, as on systems other than Linux, or may not be read. */
 export function readOwn(name: string): string {
+  return read(`/proc/self/${name}`);
+}
+
+function read(path: string): string {
   try {
-    return readFileSync(`/proc/self/${name}`, 'utf8');
+    return readFileSync(path, 'utf8');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === undefined) throw error;
     return '';

@@ -1,9 +1,7 @@
 import { closeSync, constants, ftruncateSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { uptime } from 'node:os';
-import type { Logger } from '@quorate/replica';
-import type { MachineTime, RenewalFile } from '@quorate/replica/internal';
-import type { FileSystem } from '@quorate/storage';
-import { crc32, diskErrorCode } from '@quorate/storage/internal';
+import type { Logger, MachineTime, RenewalFile } from '@quorate/replica';
+import { crc32, diskErrorCode, type FileSystem } from '@quorate/storage';
 
 export type RenewalFileOptions = Pick<RenewalFile, 'hasOutsideOwners' | 'clockStepMs'> & {
   readonly fileSystem: FileSystem;

@@ -30,3 +30,9 @@ test('the fake timers of a test do not stop the clock', async (context) => {
   await new Promise<void>((resolve) => clock.defer(resolve));
   await new Promise<void>((resolve) => clock.setTimer(1, resolve));
 });
+
+test('a timer whose time has passed fires without a warning', async (context) => {
+  const warn = context.mock.method(process, 'emitWarning', () => {});
+  await new Promise<void>((resolve) => new SystemClock().setTimer(-6, resolve));
+  assert.equal(warn.mock.callCount(), 0);
+});

@@ -30,7 +30,8 @@ export class SystemClock implements Clock {
 
   setTimer(delayMs: number, callback: () => void): Timer {
     // Node's timers may fire up to a millisecond early, because they round down. `Clock` promises not to.
-    return startTimer(Math.ceil(delayMs) + 1, callback);
+    // A deadline may have passed already, and Node.js warns of a negative delay.
+    return startTimer(Math.ceil(Math.max(0, delayMs)) + 1, callback);
   }
 
   defer(callback: () => void): void {

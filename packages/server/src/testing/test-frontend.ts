@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { RecordingLogger, soloApiOptions, SoloMember } from '@quorate/api/testing';
-import { type AuditEvent, CallStatistics, type SlowRequests } from '@quorate/api/internal';
+import { type AuditEvent, CallStatistics, type SlowRequests } from '@quorate/api';
 import type { Clock } from '@quorate/replica';
 import { divideBudget } from '../configuration/memory-budget.ts';
 import { completeConfiguration } from '../configuration/server-configuration.ts';

@@ -6,7 +6,7 @@ import {
   replaces,
   type Span,
   spansOf,
-} from '@quorate/backup/internal';
+} from '@quorate/backup';
 import type { Violation } from '../cluster/run-observer.ts';
 import { wallOriginMs } from '../host/simulated-clock.ts';
 import type { BucketChange } from './simulated-bucket.ts';

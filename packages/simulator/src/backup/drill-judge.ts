@@ -1,18 +1,16 @@
-import { type BackupError, toBackupEntry } from '@quorate/backup/internal';
-import type { Target } from '@quorate/backup/internal/reader';
+import { type BackupError, toBackupEntry } from '@quorate/backup';
+import type { Target } from '@quorate/backup/reader';
 import { MemoryEngine, Store } from '@quorate/kv';
 import type { Entry } from '@quorate/raft';
 import type { WatchTruth } from '../checkers/watch-truth.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { Drill, RestoredState } from './drill.ts';
 import { crossingsOf, type LoggedState } from './time-rule.ts';
-import type { TrueTimes } from './true-times.ts';
 
 /** What really happened in a run. */
 export type TrueHistory = {
   readonly entries: readonly Entry[];
   readonly truth: WatchTruth;
-  readonly trueTimes: TrueTimes;
   readonly states: readonly LoggedState[];
 };
 
@@ -43,30 +41,22 @@ export function differenceOf(
   return key === undefined ? null : `gave ${key} as (${found.get(key)}) instead of (${wanted.get(key)})`;
 }
 
-function faultOf(drill: Drill, { truth, trueTimes, states }: TrueHistory): string | null {
+function faultOf(drill: Drill, { truth, states }: TrueHistory): string | null {
   const { task, outcome } = drill;
   const target = task.kind === 'verify' ? null : task.target;
   if (outcome.kind === 'found' && outcome.state !== null) {
     const difference = differenceOf(outcome.state.keys, trueKeys(truth, '', outcome.revision));
     if (difference !== null) return difference;
   }
-  if (target?.kind === 'time' && outcome.kind !== 'unreachable') {
-    const fault = breachOfContract(drill, target.wallMs, states);
-    if (fault !== 'older-format') return fault;
-    if (!trueTimes.areClocksRight) return null;
-  }
+  if (outcome.kind === 'unreachable') return null;
+  if (target?.kind === 'time') return breachOfContract(drill, target.wallMs, states);
   switch (outcome.kind) {
-    case 'unreachable':
-      return null;
     case 'verified':
       return wrongVerdict(drill, outcome.chains);
     case 'refused':
-      return isJustified(drill, target, outcome.error, trueTimes) &&
-        offersBothSides(drill, outcome.error, trueTimes)
-        ? null
-        : `was refused${target?.kind === 'time' ? ` (${trueTimes.describe(target.wallMs)})` : ''}: ${outcome.error.message}`;
+      return isJustified(drill, target, outcome.error) ? null : `was refused: ${outcome.error.message}`;
     case 'found':
-      return target === null ? null : wrongChoice(drill, target, outcome.revision, trueTimes);
+      return target === null ? null : wrongChoice(drill, target, outcome.revision);
   }
 }
 
@@ -82,9 +72,11 @@ function breachOfContract(
   let fault = '';
   for (const held of meanwhile()) {
     const crossings = crossingsOf(states, held.spans, timeMs);
-    if (crossings === null) fault = 'older-format';
-    if (crossings === null) continue;
-    const { passed, skipped } = crossings;
+    // A chain may begin with the raise, which has no timestamp. That state counts from the time of its snapshot.
+    const isUnstamped = outcome.kind === 'found' && states[outcome.index]?.wallMs === null;
+    if (crossings === null && isUnstamped && held.spans.some(({ start }) => start.wallMs <= timeMs))
+      return null;
+    const { passed, skipped } = crossings ?? { passed: [], skipped: [] };
     const only = passed.length === 1 ? passed[0] : undefined;
     if (outcome.kind === 'found' && typeof only === 'number' && isSameState(outcome.index, only)) return null;
     if (outcome.kind === 'refused') {
@@ -112,33 +104,12 @@ function breachOfContract(
   return fault;
 }
 
-function wrongChoice(drill: Drill, target: Target, revision: number, trueTimes: TrueTimes): string | null {
-  const { before } = drill;
-  if (target.kind === 'time') {
-    const write = trueTimes.misplaced(...reachOf(drill, revision), target.wallMs, revision);
-    if (write === undefined) return null;
-    return `gave ${trueTimes.describeRevision(revision)}, but ${trueTimes.describe(target.wallMs)}, and revision ${write} is on the wrong side`;
-  }
+function wrongChoice({ before }: Drill, target: Target, revision: number): string | null {
   if (target.kind === 'newest') {
     return revision >= before.newest ? null : `gave revision ${revision} of ${before.newest}`;
   }
   const wanted = target.kind === 'revision' ? target.revision : revision;
   return revision === wanted ? null : `gave revision ${revision}`;
-}
-
-/**
- * The first and the last revision whose timestamps a reader of this one must respect: those of a span that stayed in the bucket
- * during the drill, and the next write unless the backup ends there.
- */
-function reachOf({ before, after }: Drill, revision: number): readonly [number, number] {
-  const spans = [before, after].map(({ spans }) =>
-    spans.filter(({ start, end }) => start.revision <= revision && revision <= end.revision),
-  );
-  const starts = spans.flatMap((all) =>
-    all.length === 0 ? revision : all.map(({ start }) => start.revision),
-  );
-  const ends = spans.flatMap((all) => (all.length === 0 ? revision : all.map(({ end }) => end.revision)));
-  return [Math.max(...starts), Math.max(Math.min(...ends), Math.min(revision + 1, before.newest))];
 }
 
 function wrongVerdict(
@@ -154,37 +125,16 @@ function wrongVerdict(
   return null;
 }
 
-/** All objects are sound and of one timeline. So a state may only be absent, at the start or the end, or its time unknown. */
-function isJustified(drill: Drill, target: Target | null, error: BackupError, trueTimes: TrueTimes): boolean {
+/** All objects are sound and of one timeline. So a state may only be absent, at the start or the end. */
+function isJustified(drill: Drill, target: Target | null, error: BackupError): boolean {
   const { code } = error;
-  if (code === 'ambiguous') {
-    const dateMs = target?.kind === 'time' ? target.wallMs : Infinity;
-    return [drill.before, drill.after].some((held) => held.hasRivalsAt(dateMs));
-  }
+  if (code === 'ambiguous') return [drill.before, drill.after].some((held) => held.hasRivalsAt(Infinity));
   if (code !== 'missing' && code !== 'moment') return false;
   return [drill.before, drill.after].some((held) => {
     if (held.spans.length === 0) return true;
-    if (target === null || target.kind === 'index') return false;
-    if (target.kind === 'revision') return !held.has(target.revision, target.revision);
-    if (target.kind === 'newest') return held.isEndStranded || held.explainsRefusal(error);
-    const { first, last } = trueTimes.around(target.wallMs);
-    if (last > held.newest && held.isEndStranded) return true;
-    const isHeld = held.has(Math.min(first - 1, held.newest), Math.min(last, held.newest));
-    return !isHeld || !trueTimes.isWitnessed(target.wallMs);
+    if (target?.kind === 'revision') return !held.has(target.revision, target.revision);
+    return target?.kind === 'newest' && (held.isEndStranded || held.explainsRefusal(error));
   });
-}
-
-/** The revisions that a refusal offers for an unknown moment must enclose it: the rule holds for the writes outside them. */
-function offersBothSides({ task, before }: Drill, { message }: BackupError, trueTimes: TrueTimes): boolean {
-  if (task.kind === 'verify' || task.target.kind !== 'time') return true;
-  if (!message.includes('its two sides')) return true;
-  const offered = Array.from(message.matchAll(/revision (\d+)/g), ([, revision]) => Number(revision));
-  const [lowest, highest] = [Math.min(...offered), Math.max(...offered)];
-  const { wallMs } = task.target;
-  return (
-    trueTimes.misplaced(lowest, lowest, wallMs, lowest) === undefined &&
-    trueTimes.misplaced(highest + 1, Math.min(highest + 1, before.newest), wallMs, highest) === undefined
-  );
 }
 
 /** The digest also covers the history of the keys, leases, users and client sessions. */

@@ -1,10 +1,5 @@
-import { BackupError, BucketError } from '@quorate/backup/internal';
-import {
-  type BackupReader,
-  type ReplayObserver,
-  type Target,
-  verifyChain,
-} from '@quorate/backup/internal/reader';
+import { BackupError, BucketError } from '@quorate/backup';
+import { type BackupReader, type ReplayObserver, type Target, verifyChain } from '@quorate/backup/reader';
 import { thisMember } from '@quorate/kv';
 import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
 import { describeState } from '../workload/watch-record.ts';

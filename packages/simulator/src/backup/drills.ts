@@ -1,5 +1,5 @@
-import type { Bucket } from '@quorate/backup/internal';
-import type { Target } from '@quorate/backup/internal/reader';
+import type { Bucket } from '@quorate/backup';
+import type { Target } from '@quorate/backup/reader';
 import type { MemoryBucket } from '@quorate/backup/testing/memory-bucket';
 import { type RandomStream, seededRandom } from '@quorate/raft/testing';
 import { openMemoryReader } from '@quorate/replica/testing/plain-backup';

@@ -1,4 +1,4 @@
-import { type Bucket, BucketError, type ObjectContent } from '@quorate/backup/internal';
+import { type Bucket, BucketError, type ObjectContent } from '@quorate/backup';
 import type { RandomStream } from '@quorate/raft/testing';
 import { MemoryBucket } from '@quorate/backup/testing/memory-bucket';
 import type { Life } from '../host/life.ts';
@@ -34,8 +34,6 @@ export class SimulatedBucket {
   readonly #trace: Trace;
   readonly #random: RandomStream;
   #faults: readonly BucketFault[];
-  /** By host, when a fault has last met one of its requests. */
-  readonly disturbedAtUs = new Map<number, number>();
 
   constructor(plan: BackupPlan, kernel: Kernel, trace: Trace, random: RandomStream) {
     this.#plan = plan;
@@ -119,14 +117,12 @@ export class SimulatedBucket {
 
   #has(kind: BucketFault['kind'], host: number): boolean {
     const nowMs = this.#kernel.nowUs / 1000;
-    const has = this.#faults.some(
+    return this.#faults.some(
       (fault) =>
         fault.kind === kind &&
         (fault.host ?? host) === host &&
         nowMs >= fault.atMs &&
         nowMs < fault.atMs + fault.forMs,
     );
-    if (has) this.disturbedAtUs.set(host, this.#kernel.nowUs);
-    return has;
   }
 }

@@ -1,4 +1,4 @@
-import type { Span } from '@quorate/backup/internal';
+import type { Span } from '@quorate/backup';
 import { Command } from '@quorate/protocol';
 import type { Entry } from '@quorate/raft';
 
@@ -27,8 +27,8 @@ export function loggedStates(
 }
 
 /**
- * The contract of a restore by time, for a bucket with these spans. Null if the time can only be among its entries from before the
- * timestamps. The log is taken to go on from its last state in the bucket until after the time.
+ * The contract of a restore by time, for a bucket with these spans. Null if the time precedes the first timestamp, and the
+ * bucket begins with a state that has none. The log is taken to go on from its last state in the bucket until after the time.
  */
 export function crossingsOf(
   states: readonly LoggedState[],

@@ -1,15 +1,9 @@
-import { BackupError, BucketError, type Span } from '@quorate/backup/internal';
-import { BackupReader } from '@quorate/backup/internal/reader';
+import { BackupError, BucketError, type Span } from '@quorate/backup';
+import { BackupReader } from '@quorate/backup/reader';
 import { compare, operation, QuorateError } from '@quorate/client';
-import {
-  type TargetState,
-  pastInHistory,
-  targetStateInStore,
-  Undo,
-  UndoJournal,
-} from '@quorate/client/internal/undo';
+import { type TargetState, pastInHistory, targetStateInStore, Undo, UndoJournal } from '@quorate/client/undo';
 import { thisMember } from '@quorate/kv';
-import { kvService } from '@quorate/protocol/internal';
+import { kvService } from '@quorate/protocol';
 import { openMemoryReader } from '@quorate/replica/testing/plain-backup';
 import { type MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
 import { ClientProcess, type Interceptor } from '../clients/client-process.ts';

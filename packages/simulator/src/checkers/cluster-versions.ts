@@ -8,6 +8,7 @@ import {
   type Output,
   type RaftCore,
 } from '@quorate/raft';
+import { servedVersionMin } from '@quorate/replica';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { MemberIdentity, Report, RunObserver } from '../cluster/run-observer.ts';
 import type { SimulatedMember } from '../cluster/simulated-member.ts';
@@ -35,8 +36,10 @@ const kindsOfVersion2: ReadonlySet<string | undefined> = new Set([
   'putMany',
 ]);
 const kindsOfVersion3: ReadonlySet<string | undefined> = new Set(['expireLeases', 'switchNilext']);
-/** The version that ends an upgrade. "The raise" is the one to this version: an earlier release may make its own. */
-export const raisedVersion = 6;
+/** Commands that only a client of the API causes. */
+const kindsOfClients: ReadonlySet<string | undefined> = new Set(['txn', 'leaseGrant', 'openSession']);
+/** The version that ends an upgrade, unless the operator holds it back for good. */
+export const highestVersion = 7;
 /** The format of a directory whose cluster version was never raised. */
 const commonFormat = 2;
 
@@ -44,8 +47,10 @@ const commonFormat = 2;
 type Raise = { readonly index: number; readonly announcers: ReadonlySet<MemberId> };
 
 /**
- * Checks the rules of the cluster version in a run that starts on an earlier release. The members that stand in for that
- * release do not stop at what it would not understand, so this checker must notice it.
+ * Checks the rules of the cluster version in a run that starts at an earlier one. An old member is today's code, which
+ * does not stop at what its release would not understand, so this checker must notice it.
+ *
+ * Each instance checks one raise: the first to its version or beyond. Old members may make their own below that.
  *
  * It excuses one race: a member that goes back between its answer to the leader and the raise.
  */
@@ -53,6 +58,9 @@ export class ClusterVersions implements RunObserver {
   readonly #report: Report;
   readonly #plan: VersionPlan;
   readonly #cluster: () => Cluster;
+  readonly #raised: number;
+  /** The highest version that may be in use before the raise. */
+  readonly #before: number;
   /** The announcers of each proposed raise, by its term. */
   readonly #announcers = new Map<number, ReadonlySet<MemberId>>();
   /** By term, the time on its leader's clock at which no member was old or held the raise back for the first time. */
@@ -62,7 +70,16 @@ export class ClusterVersions implements RunObserver {
   readonly #versions = new WeakMap<Uint8Array, number>();
   #committed: Raise | null = null;
 
-  constructor(report: Report, plan: VersionPlan, cluster: () => Cluster) {
+  /** The checkers of the raises that a cluster passes, in their order. */
+  static of(report: Report, plan: VersionPlan, cluster: () => Cluster): ClusterVersions[] {
+    return [servedVersionMin, highestVersion]
+      .filter((raised) => raised > plan.old)
+      .map((raised) => new ClusterVersions(report, plan, cluster, raised));
+  }
+
+  private constructor(report: Report, plan: VersionPlan, cluster: () => Cluster, raised: number) {
+    this.#raised = raised;
+    this.#before = raised > servedVersionMin ? Math.max(plan.old, servedVersionMin) : plan.old;
     this.#report = report;
     this.#plan = plan;
     this.#cluster = cluster;
@@ -71,6 +88,11 @@ export class ClusterVersions implements RunObserver {
   /** Whether a member knows that a raise is committed. */
   get isRaised(): boolean {
     return this.#committed !== null;
+  }
+
+  /** Whether members need the raise to serve. Neither a hold nor the delay applies then. */
+  get #isForced(): boolean {
+    return this.#raised === servedVersionMin;
   }
 
   memberStarted({ id }: MemberIdentity): void {
@@ -93,10 +115,13 @@ export class ClusterVersions implements RunObserver {
     if (core.role === 'leader' && !this.isRaised) this.#observeLeader(member, core, input);
     for (const entry of output.persist?.entries ?? []) {
       const version = this.#versionOf(entry);
-      if (!this.isRaised && version > this.#plan.old && !this.#isRaise(entry)) {
+      if (!this.isRaised && version > this.#before && !this.#isRaise(entry)) {
         this.#violated(
           `entry ${entry.index} of ${member.identity.name} needs version ${version} before the raise`,
         );
+      }
+      if (!this.isRaised && this.#isForced && kindsOfClients.has(kindOf(entry))) {
+        this.#violated(`entry ${entry.index} shows that a member has served a client before the raise`);
       }
       this.#checkUnderstands(member, entry, 'writes');
     }
@@ -118,19 +143,22 @@ export class ClusterVersions implements RunObserver {
     if (obstacles.length === 0 && !this.#possibleSinceMs.has(core.term)) {
       this.#possibleSinceMs.set(core.term, nowMs);
     }
-    if (input.type !== 'propose' || !input.proposals.some(({ data }) => isRaise(data))) return;
+    if (input.type !== 'propose' || !input.proposals.some(({ data }) => isRaise(data, this.#raised))) return;
     const { justAnnounced = new Map<MemberId, boolean>(), isRequested = false } = leader.talk ?? {};
+    const mayBeAtOnce = isRequested || this.#isForced;
     const raises = `${leader.identity.name} raises the version`;
     this.#announcers.set(core.term, new Set([leader.identity.id, ...justAnnounced.keys()]));
+    if (this.#plan.isHeld === true && !this.#isForced)
+      this.#violated(`${raises}, although all members hold it back`);
     for (const { identity, release } of obstacles) {
       if (release === 'old' && !justAnnounced.has(identity.id)) {
         this.#violated(`${raises}, although ${identity.name} is old`);
-      } else if (release === 'held' && !isRequested && justAnnounced.get(identity.id) !== false) {
+      } else if (release === 'held' && !mayBeAtOnce && justAnnounced.get(identity.id) !== false) {
         this.#violated(`${raises} by itself, although ${identity.name} holds it back`);
       }
     }
     const waitedMs = nowMs - (this.#possibleSinceMs.get(core.term) ?? nowMs);
-    if (!isRequested && waitedMs < this.#plan.delayMs) {
+    if (!mayBeAtOnce && waitedMs < this.#plan.delayMs) {
       this.#violated(`${raises} by itself after ${waitedMs.toFixed(0)} of ${this.#plan.delayMs} ms`);
     }
   }
@@ -138,8 +166,8 @@ export class ClusterVersions implements RunObserver {
   #checkUnderstands(member: SimulatedMember, entry: Entry, how: string): void {
     if (!this.#mustStayOld(member)) return;
     const version = this.#versionOf(entry);
-    const isExcused = version === raisedVersion && this.#announcers.get(entry.term)?.has(member.identity.id);
-    if (version > this.#plan.old && isExcused !== true) {
+    const isExcused = version >= this.#raised && this.#announcers.get(entry.term)?.has(member.identity.id);
+    if (version > this.#before && isExcused !== true) {
       this.#violated(`the old ${member.identity.name} ${how} entry ${entry.index} of version ${version}`);
     }
   }
@@ -150,16 +178,13 @@ export class ClusterVersions implements RunObserver {
     if (replica === null || replica.store.isInstalling) return;
     const { store, directory, clusterVersion } = replica;
     const format = Math.max(directory.formatVersion, store.versions.formatVersion);
-    if (format > Math.max(this.#plan.old, commonFormat) && (!this.isRaised || this.#mustStayOld(member))) {
+    if (format > Math.max(this.#before, commonFormat) && (!this.isRaised || this.#mustStayOld(member))) {
       this.#violated(`${identity.name} has format ${format}, which closes the way back too early`);
     }
-    if (
-      store.appliedIndex >= (this.#committed?.index ?? Infinity) &&
-      clusterVersion.current < raisedVersion
-    ) {
+    if (store.appliedIndex >= (this.#committed?.index ?? Infinity) && clusterVersion.current < this.#raised) {
       this.#violated(`${identity.name} has version ${clusterVersion.current} after the raise`);
     }
-    if (directory.formatVersion >= raisedVersion) this.#marked.add(identity.id);
+    if (directory.formatVersion >= this.#raised) this.#marked.add(identity.id);
     else if (this.#marked.has(identity.id)) this.#violated(`the format of ${identity.name} has fallen`);
   }
 
@@ -169,7 +194,9 @@ export class ClusterVersions implements RunObserver {
   }
 
   #isRaise(entry: Entry): boolean {
-    return entry.kind === 'command' && this.#versionOf(entry) === raisedVersion && isRaise(entry.data);
+    return (
+      entry.kind === 'command' && this.#versionOf(entry) >= this.#raised && isRaise(entry.data, this.#raised)
+    );
   }
 
   #versionOf(entry: Entry): number {
@@ -184,49 +211,41 @@ export class ClusterVersions implements RunObserver {
   }
 }
 
-function isRaise(data: Uint8Array): boolean {
+function kindOf(entry: Entry): string | undefined {
+  return entry.kind === 'command' ? Command.decode(entry.data).body?.$case : undefined;
+}
+
+function isRaise(data: Uint8Array, version: number): boolean {
   const { body } = Command.decode(data);
-  return body?.$case === 'raiseVersion' && body.raiseVersion.version === raisedVersion;
+  return body?.$case === 'raiseVersion' && body.raiseVersion.version >= version;
 }
 
 /** The field `by_member` does not count: version 1 skips it, and it means nothing without users. */
 function versionOf(data: Uint8Array): number {
   const { body, session, author, dateMs, timestampMs } = Command.decode(data);
-  if (timestampMs !== undefined) return 6;
-  if (session?.predecessors !== undefined) return 5;
   return Math.max(
     versionOfBody(body),
+    timestampMs === undefined ? 1 : 6,
     dateMs === undefined ? 1 : 4,
     session === undefined && author === undefined ? 1 : 2,
   );
 }
 
-/** The workloads nest no transactions. */
+/** Tells all of version 7. Of earlier versions, it knows only what members and the operator propose below version 6, where no client writes. */
 function versionOfBody(body: Command['body']): number {
-  if (body?.$case === 'leaseGrant' && body.leaseGrant.forKeys !== undefined) return 4;
   if (body?.$case === 'raiseVersion') {
     if (body.raiseVersion.historyStart !== undefined) return Math.max(body.raiseVersion.version, 5);
     return Math.max(body.raiseVersion.version, body.raiseVersion.hasDefaultRetention === undefined ? 3 : 4);
   }
-  if (body?.$case === 'putMany' && body.putMany.predecessors !== undefined) return 5;
-  if (body?.$case === 'writeBatch') {
-    if (body.writeBatch.writes.some(({ session }) => session?.predecessors !== undefined)) return 5;
-    return Math.max(2, ...body.writeBatch.writes.map(({ operation }) => versionOfBody(operation)));
-  }
-  if (body?.$case === 'txn') {
-    if (body.txn.turn?.nextId !== undefined) return 6;
-    if (body.txn.turn !== undefined || body.txn.compare.some(({ count }) => count !== undefined)) return 5;
-    const [first] = body.txn.success;
-    if (
-      first?.request?.$case === 'requestPutWithTtl' &&
-      first.request.requestPutWithTtl.ignoreValue !== undefined
-    )
-      return 5;
-    const kinds = new Set(body.txn.success.map(({ request }) => request?.$case));
-    if (kinds.has('requestIncrement') || kinds.has('requestPutWithTtl')) return 3;
-  }
-  if (body?.$case === 'markTimes') return 4;
+  if (body?.$case === 'quotaChange' || usesReserve(body)) return 7;
   if (kindsOfVersion1.has(body?.$case)) return 1;
   if (kindsOfVersion2.has(body?.$case)) return 2;
-  return kindsOfVersion3.has(body?.$case) ? 3 : raisedVersion;
+  return kindsOfVersion3.has(body?.$case) ? 3 : 6;
+}
+
+function usesReserve(body: Command['body']): boolean {
+  if (body?.$case === 'txn') return body.txn.reserveLevel !== undefined;
+  return (
+    body?.$case === 'writeBatch' && body.writeBatch.writes.some(({ operation }) => usesReserve(operation))
+  );
 }

@@ -1,4 +1,4 @@
-import { toBackupEntry } from '@quorate/backup/internal';
+import { toBackupEntry } from '@quorate/backup';
 import { decodeCommand, type DecodedCommand, thisMember } from '@quorate/kv';
 import type { Entry, Input, Output, RaftCore } from '@quorate/raft';
 import type { MemberIdentity, RunObserver, Violation } from '../cluster/run-observer.ts';
@@ -7,8 +7,7 @@ import type { RunPlan } from '../plan/plan.ts';
 
 /**
  * After the first timestamp, each command has that of the millisecond in which its leader logged it, by the clock of some host.
- * Marks of time name only revisions that exist. While the clocks are right, none stamps a revision before its commit or in the
- * future, and no member compacts a state within the retention, unless a quota demands it.
+ * While the clocks are right, no member compacts a state within the retention, unless a quota demands it.
  */
 export class HistoryTimes implements RunObserver {
   readonly #plan: RunPlan;
@@ -80,14 +79,6 @@ export class HistoryTimes implements RunObserver {
   }
 
   #faultOf({ body, author }: DecodedCommand, madeMs: readonly number[], nowMs: number): string | null {
-    if (body.$case === 'markTimes') {
-      for (const { revision, dateMs } of body.markTimes.marks) {
-        const fromMs = madeMs[revision];
-        if (fromMs === undefined) return `marks revision ${revision}, which does not exist`;
-        if (this.#areClocksRight && (dateMs < fromMs - 1 || dateMs > nowMs + 2))
-          return `of ${nowMs} stamps revision ${revision} at ${dateMs}, which was committed at ${fromMs}`;
-      }
-    }
     const { retention, quotaBytes } = this.#plan;
     if (body.$case !== 'compaction' || author !== thisMember || quotaBytes !== undefined) return null;
     if (retention === undefined) return 'compacts without a retention';

@@ -1,5 +1,4 @@
-import type { Store } from '@quorate/kv';
-import { standingStaleReports } from '@quorate/kv/internal';
+import { standingStaleReports, type Store } from '@quorate/kv';
 import type { Input, RaftCore } from '@quorate/raft';
 import type { Replica } from '@quorate/replica';
 import type { MemberIdentity, Report, RunObserver } from '../cluster/run-observer.ts';

@@ -11,7 +11,7 @@ import {
   type UnaryAttempt,
   type UnaryResult,
 } from '@quorate/client';
-import { operationsService } from '@quorate/protocol/internal';
+import { operationsService } from '@quorate/protocol';
 import type { RandomStream } from '@quorate/raft/testing';
 import { type Balancer, balancerAddress } from '../cluster/balancer.ts';
 import type { Cluster } from '../cluster/cluster.ts';

@@ -1,6 +1,5 @@
-import { ApiError, type IncomingCall, type PlainMessage, statusNumbers } from '@quorate/api/internal';
+import { ApiError, Inbox, type IncomingCall, type PlainMessage, statusNumbers } from '@quorate/api';
 import type { MessageStream, TransportFailure } from '@quorate/client';
-import { Inbox } from '@quorate/protocol/internal';
 import type { SimulatedSocket, SocketUser } from './simulated-socket.ts';
 
 /** A failure that the client finds out by itself. */

@@ -1,4 +1,4 @@
-import type { PlainMessage } from '@quorate/api/internal';
+import type { PlainMessage } from '@quorate/api';
 import {
   type Clock,
   type Connection,

@@ -1,4 +1,4 @@
-import type { WriteTurn } from '@quorate/api/internal';
+import type { WriteTurn } from '@quorate/api';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { MemberApi } from '../cluster/member-api.ts';
 import type { Life } from '../host/life.ts';

@@ -8,7 +8,7 @@ import {
   toMemberId,
 } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
-import type { Joined } from '@quorate/replica/internal';
+import type { Joined } from '@quorate/replica';
 import { SimulatedDisk } from '../disk/simulated-disk.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Trace } from '../kernel/trace.ts';

@@ -9,7 +9,7 @@ import {
   type PositionedRecord,
   type StoredRecord,
 } from '@quorate/kv';
-import { SegmentEngine } from '@quorate/kv/internal/segments';
+import { SegmentEngine } from '@quorate/kv/segments';
 import { DyingThread } from '@quorate/kv/testing';
 import type { RandomStream } from '@quorate/raft/testing';
 import type { MemoryFileSystem } from '@quorate/storage/testing';
@@ -243,6 +243,11 @@ class HostedEngine implements Engine {
   read(position: number): StoredRecord | null {
     this.#host.check();
     return this.#inner.read(position);
+  }
+
+  valueBytes(position: number): number | null {
+    this.#host.check();
+    return this.#inner.valueBytes(position);
   }
 
   readFrom(position: number, maxRecords: number): readonly PositionedRecord[] {

@@ -1,10 +1,4 @@
-import {
-  type Api,
-  type ApiMethod,
-  type PlainRoutes,
-  ProposalOrder,
-  startSimulatedApi,
-} from '@quorate/api/internal';
+import { type Api, type ApiMethod, type PlainRoutes, ProposalOrder, startSimulatedApi } from '@quorate/api';
 import type { RandomStream } from '@quorate/raft/testing';
 import type { Logger, Replica } from '@quorate/replica';
 import type { Life } from '../host/life.ts';

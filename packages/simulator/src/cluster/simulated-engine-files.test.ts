@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Engine, EngineError, MemoryEngine } from '@quorate/kv';
-import { SegmentEngine } from '@quorate/kv/internal/segments';
+import { SegmentEngine } from '@quorate/kv/segments';
 import { seededRandom } from '@quorate/raft/testing';
 import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
 import { simulatedEngineFiles } from './simulated-engine-files.ts';

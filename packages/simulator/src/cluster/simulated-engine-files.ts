@@ -1,4 +1,4 @@
-import type { EngineFile, EngineFiles } from '@quorate/kv/internal/segments';
+import type { EngineFile, EngineFiles } from '@quorate/kv/segments';
 import type { MemoryFileSystem } from '@quorate/storage/testing';
 
 /** The directory of the engine `segments` on a simulated disk, with all faults of that disk. */

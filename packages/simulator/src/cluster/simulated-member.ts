@@ -1,5 +1,4 @@
-import { type CheckpointOptions, Store, type WatchOptions } from '@quorate/kv';
-import { firstRaisedVersion } from '@quorate/kv/internal';
+import { type CheckpointOptions, firstRaisedVersion, Store, type WatchOptions } from '@quorate/kv';
 import {
   type Configuration,
   defaultRaftOptions,
@@ -15,6 +14,8 @@ import {
 import type { RandomStream } from '@quorate/raft/testing';
 import {
   type CoreObserver,
+  defaultVersionPolicy,
+  type Description,
   isStateDamage,
   type MemberData,
   type MemberOptions,
@@ -23,14 +24,11 @@ import {
   type PeerEvents,
   type PeerTransport,
   type Replica,
-  type VersionPolicy,
-} from '@quorate/replica';
-import {
-  defaultVersionPolicy,
-  type Description,
-  timelineHandshakeOf,
   type SimulatedLimits,
-} from '@quorate/replica/internal';
+  timelineHandshakeOf,
+  type VersionPolicy,
+  servedVersionMin,
+} from '@quorate/replica';
 import type { Identity } from '@quorate/storage';
 import type { MemoryFileSystem } from '@quorate/storage/testing';
 import type { SimulatedDisk } from '../disk/simulated-disk.ts';
@@ -145,14 +143,14 @@ export class SimulatedMember {
     this.#isNilext = parts.plan.mode === 'nilext';
   }
 
-  /** The replica, or null while no process has completed its start. */
+  /** The replica, or null while no process has completed its start, and unless the member `serves`. */
   get replica(): Replica | null {
     return this.#process?.replica ?? null;
   }
 
-  /** What clients connect to, or null while no process has completed its start. */
+  /** What clients connect to, or null while no process has completed its start, and unless the member `serves`. */
   get api(): MemberApi | null {
-    return this.#process?.api ?? null;
+    return this.serves ? (this.#process?.api ?? null) : null;
   }
 
   /** The core of the running process, for inspection, or null. */
@@ -251,9 +249,9 @@ export class SimulatedMember {
     );
   }
 
-  /** Both came with the release of version 3. */
-  get hasHealthAndBackup(): boolean {
-    return versionPolicyOf(this.#parts.plan, this.release).max >= 3;
+  /** False for an old member below `servedVersionMin`. It stands in for the writer of an old directory, and has no clients and no backup. */
+  get serves(): boolean {
+    return versionPolicyOf(this.#parts.plan, this.release).max >= servedVersionMin;
   }
 
   /** Sets the option for the next start. It stays on unless the member runs with the cluster version 3, which is returned. */
@@ -364,10 +362,12 @@ export class SimulatedMember {
       founding: async () => origin.initialConfiguration,
       openStore: async (directory) => {
         const engine = await this.engines.openIn(fileSystem, directory, process.life);
+        const { countStepKeys } = plan.quotas ?? {};
         return Store.open(engine, {
           watch: watchOptionsOf(plan),
           checkpoint: checkpointOptions,
           deletionSliceKeys,
+          ...(countStepKeys !== undefined && { countStepKeys }),
           // So that a power loss finds commits to tear.
           ...(this.engines.isOnDisk && { commitMaxEntries: 4 }),
           transactionMaxOperations: own?.transactionMaxOperations ?? 128,
@@ -389,8 +389,8 @@ export class SimulatedMember {
         pendingReadsMax: plan.limits.pendingReadsMax,
       },
       nilext: this.#isNilext,
-      health: this.hasHealthAndBackup ? healthOf(plan, this.identity.host) : {},
-      backup: this.hasHealthAndBackup ? this.#parts.backupOf?.(this.identity.host, process.life) : undefined,
+      health: healthOf(plan, this.identity.host),
+      backup: this.serves ? this.#parts.backupOf?.(this.identity.host, process.life) : undefined,
       tickMs: plan.tickMs,
       retention: plan.retention,
       compaction: this.#parts.transfers.compaction,
@@ -405,9 +405,12 @@ export class SimulatedMember {
         pendingProposalsMaxBytes: Math.max(1_048_576, plan.limits.uncommittedMaxBytes),
         pendingReadsMax: plan.limits.pendingReadsMax,
         proposalBatchMaxBytes: plan.pipelining?.batchMaxBytes,
+        proposalWindowMaxBytes: plan.windowMaxBytes,
         inputQueueMax: inputQueueMax,
         applyLagMaxEntries: 5000,
         spaceQuotaBytes: own?.quotaBytes ?? plan.quotaBytes ?? Number.MAX_SAFE_INTEGER,
+        compactsAtQuota: true,
+        historyMaxVersions: Infinity,
       } satisfies SimulatedLimits as SimulatedLimits,
       connect: (events, data) => this.#connect(process, this.#observed(events), data),
       observer: this.#observerOf(process),
@@ -516,10 +519,10 @@ function joiningOf(origin: Origin) {
 function versionPolicyOf({ versions }: ClusterPlan, release: Release): VersionPolicy {
   if (versions === undefined) return defaultVersionPolicy;
   const max = release === 'old' ? versions.old : defaultVersionPolicy.max;
-  return { max, isHeld: release === 'held', delayMs: versions.delayMs };
+  return { max, isHeld: release === 'held' || versions.isHeld === true, delayMs: versions.delayMs };
 }
 
-function healthOf({ health }: ClusterPlan, host: number): NonNullable<MemberOptions['health']> {
+function healthOf({ health }: ClusterPlan, host: number): MemberOptions['health'] {
   const silenceMinMs = health?.silenceMinMs ?? null;
   return {
     ...(silenceMinMs === null ? {} : { silenceMinMs }),

@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
 import { type MemberId, toMemberId } from '@quorate/raft';
-import { type Replica, ReplicaError } from '@quorate/replica';
 import {
   type Admission,
   admit,
   type Asked,
   type Description,
+  type Replica,
+  ReplicaError,
   type StartLimits,
   type StartPeers,
-} from '@quorate/replica/internal';
+} from '@quorate/replica';
 import type { Life } from '../host/life.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { hostOfUrl, urlOfHost } from '../network/host-url.ts';
@@ -29,7 +30,8 @@ export interface AskedHost {
   /** Null if no process runs. */
   readonly life: Life | null;
   readonly replica: Replica | null;
-  readonly release?: string;
+  /** False if it admits nobody, because it only writes old data. */
+  readonly serves?: boolean;
   describe(): Description | null;
 }
 
@@ -60,8 +62,8 @@ export class SimulatedStartPeers implements StartPeers {
 
   async requestAdmission(url: string | undefined, admission: Admission): Promise<MemberId> {
     assert(url !== undefined, 'simulated members know every certificate');
-    const answer = await this.#call(url, async ({ replica, release }) => {
-      if (replica === null || release === 'old') return null;
+    const answer = await this.#call(url, async ({ replica, serves }) => {
+      if (replica === null || serves === false) return null;
       const deadlineMs = replica.clock.monotonicMs() + startLimits.answerTimeoutMs;
       return admit(replica, admission, { deadlineMs }).catch((error: unknown) => {
         if (error instanceof ReplicaError) return error.code;

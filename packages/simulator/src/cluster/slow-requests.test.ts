@@ -1,12 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import {
-  ApiError,
-  type ApiMethod,
-  type IncomingCall,
-  SlowRequests,
-  startSimulatedApi,
-} from '@quorate/api/internal';
+import { ApiError, type ApiMethod, type IncomingCall, SlowRequests, startSimulatedApi } from '@quorate/api';
 import {
   fastWritesService,
   kvService,

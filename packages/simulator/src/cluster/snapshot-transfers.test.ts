@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toMemberId } from '@quorate/raft';
-import { defaultCompactionPolicy, defaultTransferLimits } from '@quorate/replica';
+import { defaultTransferLimits } from '@quorate/replica';
+import { defaultCompactionPolicy } from '@quorate/replica/snapshot-options';
 import { Kernel } from '../kernel/kernel.ts';
 import { Trace } from '../kernel/trace.ts';
 import { drawPlan } from '../plan/draw-plan.ts';

@@ -1,10 +1,10 @@
 import {
   type CompactionPolicy,
-  defaultCompactionPolicy,
   defaultTransferLimits,
   type PeerEvents,
   type TransferLimits,
 } from '@quorate/replica';
+import { defaultCompactionPolicy } from '@quorate/replica/snapshot-options';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Trace } from '../kernel/trace.ts';
 import type { ClusterPlan } from '../plan/plan.ts';

@@ -49,8 +49,8 @@ export function parseSimulateOptions(argv: readonly string[]): SimulateOptions {
     .addOption(
       new Option(
         '--versions <start>',
-        'start on this release, on any earlier one, or on that of a version',
-      ).choices(['current', 'mixed', '1', '2', '3', '4', '5']),
+        'start at the highest cluster version, or at an earlier one and upgrade',
+      ).choices(['current', 'mixed']),
     )
     .option('--faults <kinds>', `"none", "all" at once, or some of: ${faultKinds.join(', ')}`, faultsOf)
     .option('--duration <ms>', 'simulated time until the faults end', integerOf)

@@ -37,6 +37,12 @@ export class Tally {
     increments: 0,
     transactions: 0,
     fastWrites: 0,
+    quotaChanges: 0,
+    countSteps: 0,
+    writesWhileCounting: 0,
+    quotaRefusals: 0,
+    reserveWrites: 0,
+    raisesWhileFull: 0,
     httpAnswers: 0,
     httpPages: 0,
     httpEvents: 0,
@@ -114,6 +120,7 @@ export class Tally {
     sum.upgrades += figures.versions.upgrades;
     sum.rollbacks += figures.versions.rollbacks;
     sum.raisedUnderFaults += figures.versions.raisedUnderFaults;
+    if (figures.quotas !== null) this.#addQuotas(figures.quotas);
     if (figures.http !== null) this.#addHttp(figures.http);
     if (figures.slips !== null) this.#addSlips(figures.slips);
     if (figures.undecided) {
@@ -152,6 +159,7 @@ export class Tally {
       `${sum.accessChanges} changes of permissions; ${sum.accessAllowed} requests and events allowed, ${sum.accessRefused} refused, ${sum.accessWatchersEnded} watchers ended`,
       `${sum.jobRuns} runs of scheduled jobs, ${sum.increments} increments answered, ${sum.transactions} calls of transact resolved`,
       `${sum.httpAnswers} answers of /kv/ checked, ${sum.httpPages} further pages, ${sum.httpEvents} events; ${sum.httpResumptions} streams resumed, ${sum.httpCuts} cut within a revision`,
+      `${sum.quotaChanges} changes of quotas, ${sum.countSteps} further steps of counts, ${sum.writesWhileCounting} writes during counts, ${sum.quotaRefusals} refusals; ${sum.reserveWrites} writes in the reserve, ${sum.raisesWhileFull} raises of a full store`,
       `${sum.fastWrites} writes complete after one round trip`,
       `${sum.backupObjects} objects backed up in ${sum.backupChains} chains, ${sum.backupRemovals} removed; ${sum.backupRestores} restores, ${sum.backupTimes} dates, ${sum.backupRefusals} refusals and ${sum.backupDeadlines} deadlines checked`,
       `${sum.undos} mistakes undone, ${sum.undosResumed} by a resumed run, ${sum.undosFromBackup} from the backup`,
@@ -161,6 +169,16 @@ export class Tally {
       `${this.slowTransferSeeds.length} runs needed more time for a snapshot transfer${listOf(this.slowTransferSeeds)}`,
       `${sum.undecided} histories undecided${listOf(this.undecidedSeeds)}`,
     ].join('\n');
+  }
+
+  #addQuotas(quotas: NonNullable<RunResult['figures']['quotas']>): void {
+    const sum = this.figures;
+    sum.quotaChanges += quotas.changes;
+    sum.countSteps += quotas.countSteps;
+    sum.writesWhileCounting += quotas.writesWhileCounting;
+    sum.quotaRefusals += quotas.refusals;
+    sum.reserveWrites += quotas.reserveWrites;
+    sum.raisesWhileFull += quotas.raisesWhileFull;
   }
 
   #addHttp(http: PlainFigures): void {

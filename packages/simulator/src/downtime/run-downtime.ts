@@ -136,6 +136,9 @@ class Downtime {
       wallTimeKnownMs: changesLeader ? this.#nowMs + forMs + wallTimeUnknownMs(outage) : 0,
     };
     const endMs = this.#nowMs + forMs;
+    if (outage.followersStallMs !== undefined)
+      for (const { disk } of members.filter((member) => member !== leader))
+        disk.trouble.stalledUntilUs = (endMs + outage.followersStallMs) * 1000;
     // The first calls are on their way when the first member comes back.
     const leadMs = this.#random.pick([0, 5, 200]);
     await this.#sleep(forMs - leadMs);

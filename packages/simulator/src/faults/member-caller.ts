@@ -4,7 +4,7 @@ import { type Call, ReplicaError, type Replica } from '@quorate/replica';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Trace } from '../kernel/trace.ts';
-import { writerIn } from '../workload/root-author.ts';
+import { rootAuthor } from '../workload/root-author.ts';
 
 /** The pause after a failure. */
 const pauseAfterFailureMs = 50;
@@ -62,7 +62,7 @@ export class MemberCaller {
     life.after(0, () => {
       perform(replica, {
         deadlineMs: clock.monotonicMs() + deadlineMs,
-        author: writerIn(this.#cluster),
+        author: rootAuthor,
       }).then(
         (answer) => life.alive && close(() => answered(answer)),
         (error: unknown) => {

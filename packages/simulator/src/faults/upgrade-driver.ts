@@ -1,7 +1,8 @@
+import { PutRequest } from '@quorate/protocol';
 import { membersOf } from '@quorate/raft';
 import type { RandomStream } from '@quorate/raft/testing';
-import type { Call, Replica } from '@quorate/replica';
-import { raisedVersion } from '../checkers/cluster-versions.ts';
+import { type Call, type Replica, servedVersionMin } from '@quorate/replica';
+import { highestVersion } from '../checkers/cluster-versions.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Report } from '../cluster/run-observer.ts';
 import type { SimulatedMember } from '../cluster/simulated-member.ts';
@@ -9,12 +10,15 @@ import type { Kernel } from '../kernel/kernel.ts';
 import type { Trace } from '../kernel/trace.ts';
 import type { Release, UpgradeFault } from '../plan/fault.ts';
 import type { RunPlan } from '../plan/plan.ts';
+import { toBytes } from '../workload/requests.ts';
 import { MemberCaller } from './member-caller.ts';
 import { emptyWrite, newerCommands } from './newer-commands.ts';
 
 const name = 'operator';
-/** The pause between attempts, and the mean one between commands that need version 2. */
+/** The pause between attempts, and the mean one between the operator's commands. */
 const pauseMs = 100;
+/** The version that allows the wall-clock time which today's code adds to a put with a TTL. */
+const ttlVersion = 4;
 /** What the last steps may take besides the delay: a time, and a number of election timeouts. */
 const boundMs = 10_000;
 const boundElectionTimeouts = 20;
@@ -54,7 +58,9 @@ export class UpgradeDriver {
     );
     if (!isBootstrapped) return this.#caller.after(pauseMs, () => this.start());
     this.#stage = 'upgrading';
-    if (this.#plan.versions?.old === 1) this.#tryNewerCommand();
+    const { old = servedVersionMin } = this.#plan.versions ?? {};
+    if (old < servedVersionMin) this.#writeOldData(1);
+    if (old === 1) this.#tryNewerCommand();
   }
 
   /** The release with which a member joins. */
@@ -67,6 +73,7 @@ export class UpgradeDriver {
     if (this.#stage === 'bootstrapping') return this.#caller.after(pauseMs, () => this.inject(fault));
     if (this.#stage !== 'upgrading') return;
     if (fault.kind === 'raise') {
+      if (this.#plan.versions?.isHeld === true) return;
       return this.#ask('to raise the version', async (replica, call) => {
         const { talk = null } = this.#cluster.memberOf(replica.status().memberId) ?? {};
         await talk?.request(async () => replica.clusterVersion.raise(call));
@@ -118,7 +125,8 @@ export class UpgradeDriver {
   }
 
   get #isMarked(): boolean {
-    return this.#cluster.usable.every(({ replica }) => replica?.directory.formatVersion === raisedVersion);
+    const version = this.#plan.versions?.isHeld === true ? servedVersionMin : highestVersion;
+    return this.#cluster.usable.every(({ replica }) => replica?.directory.formatVersion === version);
   }
 
   #finish(): void {
@@ -176,13 +184,28 @@ export class UpgradeDriver {
     this.#cluster.release(member);
   }
 
-  /** Does what newer clients do, which do not know that the cluster is old. */
+  /** Puts keys through old members, in place of the clients that they once served. Some keys get a TTL. */
+  #writeOldData(number: number): void {
+    if (this.#stage !== 'upgrading' || this.#versions?.isRaised === true) return;
+    const put = PutRequest.create({ key: toBytes(`old/${number % 8}`), value: toBytes(`old ${number}`) });
+    const putWithTtl = { put: { ...put, lease: BigInt(number) }, ttl: this.#random.pick([2, 5, 3600]) };
+    const hasTtl = (this.#plan.versions?.old ?? 0) >= ttlVersion && this.#random.chance(0.3);
+    const body = hasTtl ? ({ $case: 'putWithTtl', putWithTtl } as const) : ({ $case: 'put', put } as const);
+    this.#ask(
+      `for a ${body.$case} of old data`,
+      async (replica, { deadlineMs }) =>
+        replica.clusterVersion.policy.max < servedVersionMin && replica.propose(body, { deadlineMs }),
+      () => this.#caller.after(this.#random.exponential(pauseMs / 4), () => this.#writeOldData(number + 1)),
+    );
+  }
+
+  /** Tries the gate that keeps the commands of a higher version out of the log. */
   #tryNewerCommand(): void {
     if (this.#stage !== 'upgrading' || this.#versions?.isRaised === true) return;
     const { body, ...fields } = this.#random.pick(newerCommands);
     this.#ask(
       `for a ${body.$case} of version 2`,
-      async (replica, call) => replica.propose(body, { ...call, ...fields }),
+      async (replica, { deadlineMs }) => replica.propose(body, { deadlineMs, ...fields }),
       () => this.#caller.after(this.#random.exponential(pauseMs), () => this.#tryNewerCommand()),
     );
   }

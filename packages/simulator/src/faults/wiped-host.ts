@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { RandomStream } from '@quorate/raft/testing';
-import { runStart, type StartOutcome, type StartSettings } from '@quorate/replica/internal';
+import { runStart, type StartOutcome, type StartSettings } from '@quorate/replica';
 import type { Cluster } from '../cluster/cluster.ts';
 import { clusterId, type SimulatedMember } from '../cluster/simulated-member.ts';
 import { SimulatedStartPeers, startLimits } from '../cluster/simulated-start.ts';
@@ -35,7 +35,7 @@ export async function returnWipedHost(parts: WipedHostParts): Promise<void> {
   for (;;) {
     const outcome = await runProcess(parts, {
       ...{ name, peerUrl: urlOfHost(host), ids, isListed },
-      ...{ state: 'auto', hasSecret: true, canRequestAdmission: true, waitsForBackup: false },
+      ...{ state: 'auto', hasSecret: true, canRequestAdmission: true },
       listed: cluster.members.map(({ identity }) => urlOfHost(identity.host)),
       directory: isDamaged
         ? { kind: 'unusable', owner: { ...ids, ...(history && { history }) } }

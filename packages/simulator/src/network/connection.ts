@@ -1,6 +1,5 @@
 import type { MemberId } from '@quorate/raft';
-import type { Peer } from '@quorate/replica';
-import { areOfOtherTimelines, timelineHandshakeOf } from '@quorate/replica/internal';
+import { areOfOtherTimelines, type Peer, timelineHandshakeOf } from '@quorate/replica';
 import { hostOfUrl, urlOfHost } from './host-url.ts';
 import type { Endpoint, Parcel, Wire } from './wire.ts';
 

@@ -18,12 +18,6 @@ import type { Connection } from './connection.ts';
 import type { VersionTalk } from './version-talk.ts';
 import type { AnswerParcel, CallParcel, WireEnd, Endpoint } from './wire.ts';
 
-/** What the server's transport answers to a call of a later release. */
-const unknownCall = {
-  code: 'unsupported-request',
-  message: 'this release does not know this kind of request',
-};
-
 /** The methods of the network that a process uses. */
 export type NetworkSide = {
   readonly open: (to: Peer) => Connection;
@@ -50,8 +44,6 @@ export class SimulatedTransport implements PeerTransport, WireEnd {
     this.#calls = new PeerCalls({
       clock: endpoint.clock,
       send: (to, id, request) => {
-        // An old member is today's code, which may try a call that its release never makes.
-        if (talk?.knows(request) === false) return 'not-connected';
         const sent = this.#connections.get(to)?.send([{ type: 'call', to, id, request }]);
         return sent === true ? 'sent' : 'not-connected';
       },
@@ -138,8 +130,7 @@ export class SimulatedTransport implements PeerTransport, WireEnd {
     const reply = (answer: AnswerParcel['answer']): void => {
       this.#connections.get(caller.id)?.send([{ type: 'answer', to: caller.id, id, answer, caller }]);
     };
-    if (this.#talk?.knows(request) === false) reply({ ok: false, refusal: unknownCall });
-    else this.#calls.asked(caller.id, request, reply);
+    this.#calls.asked(caller.id, request, reply);
   }
 
   receiveAnswer({ id, answer }: AnswerParcel, from: MemberId): void {

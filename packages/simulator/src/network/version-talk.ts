@@ -1,10 +1,7 @@
-import { clusterVersionMax, firstRaisedVersion } from '@quorate/kv/internal';
+import { clusterVersionMax, firstRaisedVersion } from '@quorate/kv';
 import type { MemberId } from '@quorate/raft';
 import type { PeerRequest, PeerResponse } from '@quorate/replica';
 import type { Kernel } from '../kernel/kernel.ts';
-
-/** The first version whose release knows the peer call `condition`. */
-const conditionVersion = 3;
 
 /** The pings that a process has sent at one time. */
 type Round = {
@@ -60,11 +57,6 @@ export class VersionTalk {
     } finally {
       this.#requests -= 1;
     }
-  }
-
-  /** Whether the release of this process has this call. */
-  knows({ type }: PeerRequest): boolean {
-    return type !== 'condition' || this.max >= conditionVersion;
   }
 
   /** Notes the call of a peer. */

@@ -87,7 +87,7 @@ export class PlainClient {
     request: HttpRequest,
     limitMs: number,
   ): Promise<HttpResponse> {
-    const { name, process, trace, cluster } = this.#program;
+    const { name, process, trace } = this.#program;
     const { method, body = '' } = request;
     const [url, headers] = [urlOf(request), { ...request.headers, authorization: basicOf(this.login) }];
     const stream = connection.openPlain({ method, url, headers, body: toBytes(body) });
@@ -100,8 +100,7 @@ export class PlainClient {
       name,
       () => `gets ${response.status}, tag ${response.tag}: ${response.body.slice(0, 200).trim()}`,
     );
-    const isOld = cluster.plan.versions !== undefined;
-    assert(isExplained(response, isOld), `${name}: ${line} gets ${response.status} ${response.body}`);
+    assert(isExplained(response), `${name}: ${line} gets ${response.status} ${response.body}`);
     return response;
   }
 }
@@ -133,9 +132,8 @@ async function receive(stream: MessageStream): Promise<HttpResponse> {
   }
 }
 
-/** All requests are valid, but a cluster with an old version refuses TTLs and increments. */
-function isExplained({ status, body }: HttpResponse, isOld: boolean): boolean {
-  if (status === 400 || status === 501) return isOld && body.includes('version');
+/** All requests are valid, so none gets 400 or 501. */
+function isExplained({ status, body }: HttpResponse): boolean {
   if (status === 500) return body.includes('corrupt');
   return [0, 200, 204, 304, 401, 403, 404, 409, 410, 412, 429, 503, 504, 507].includes(status);
 }

@@ -22,6 +22,8 @@ export type Outage = {
   readonly clockErrorsMs: readonly number[];
   /** Whether the clocks are wrong before the keys are written. Otherwise they change during the outage. */
   readonly areClocksWrongBefore: boolean;
+  /** How long the disks of the followers stall after the outage. Only scenarios set it. */
+  readonly followersStallMs?: number;
 };
 
 /** The outages of a cluster with keys that have a TTL, one after the other. */

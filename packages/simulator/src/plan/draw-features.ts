@@ -10,6 +10,7 @@ export const features = [
   { name: 'downtime', flag: 'downtime', help: 'let keys expire while the members are stopped or paused' },
   { name: 'counters', flag: 'counters', help: 'increment counters, also in large transactions' },
   { name: 'ballast', flag: 'ballast', help: 'fill the quota with live data, and delete it again' },
+  { name: 'quotas', flag: 'quotas', help: 'change quotas of prefixes while tenants write below them' },
   { name: 'memberLimits', flag: 'member-limits', help: 'give the members different limits' },
   { name: 'balancer', flag: 'balancer', help: 'give clients one address, that of a load balancer' },
   { name: 'http', flag: 'http', help: 'read, write, watch and log in over the routes of /kv/' },
@@ -32,6 +33,8 @@ const slipsChance = 0.25;
 const httpChance = 0.3;
 /** Services need faults, too, and cost about as much as the other clients together. */
 const servicesChance = 0.15;
+/** A run with ballast draws tenants a second time, because their writes try the reserve. */
+const quotasChance = 0.3;
 /** Bulk work meets no faults, so its runs differ little. */
 const bulkChance = 0.04;
 
@@ -40,7 +43,7 @@ export function drawFeatures(seed: number): DrawnFeatures {
   const random = seededRandom(seed, 'plan.features');
   const density = random.pick([0, 0, 0.05, 0.1, 0.1, 0.6]);
   const memberLimits = random.chance(density);
-  return {
+  const drawn = {
     memberLimits,
     downtime: density > 0.1,
     counters: random.chance(density / 2) || memberLimits,
@@ -53,9 +56,11 @@ export function drawFeatures(seed: number): DrawnFeatures {
     services: random.chance(servicesChance),
     bulk: seededRandom(seed, 'plan.bulk').chance(bulkChance),
   };
+  const quotas = seededRandom(seed, 'plan.has-quotas');
+  return { ...drawn, quotas: quotas.chance(quotasChance) || (drawn.ballast && quotas.chance(quotasChance)) };
 }
 
-/** Adds the chosen features. A plan that demands progress gets no ballast, because a full store refuses puts. */
+/** Adds the chosen features. A plan that demands progress gets no ballast and no quotas, which refuse puts. */
 export function withFeatures(drawn: RunPlan, chosen: FeatureChoices, hasFaults: boolean): RunPlan {
   const stream = (name: string): RandomStream => seededRandom(drawn.seed, `plan.${name}`);
   let plan = drawn;
@@ -73,6 +78,17 @@ export function withFeatures(drawn: RunPlan, chosen: FeatureChoices, hasFaults: 
   if (chosen.bulk === true) plan = { ...plan, bulk: true };
   // The keys of the undos need room.
   if (chosen.backup === true) plan = { ...plan, quotaBytes: plan.quotaBytes && plan.quotaBytes + 1500 };
+  if (chosen.quotas === true && plan.progress === undefined) {
+    const random = stream('quotas');
+    const changeMeanMs = random.pick([100, 300, 800]);
+    // A restore opens its own store, which counts in the steps of a server.
+    const countStepKeys = chosen.backup === true ? undefined : random.pick([1, 1, 3]);
+    plan = {
+      ...plan,
+      quotas: { changeMeanMs, countStepKeys },
+      quotaBytes: plan.quotaBytes && plan.quotaBytes + 6000,
+    };
+  }
   if (chosen.ballast === true && plan.progress === undefined) plan = withBallast(stream('ballast'), plan);
   const slips = (): SlipPlan => ({
     ...drawSlips(stream('slips'), plan.members),

@@ -1,4 +1,5 @@
 import type { RandomStream } from '@quorate/raft/testing';
+import { servedVersionMin } from '@quorate/replica';
 import { withinCapacity } from './capacity.ts';
 import type { Fault } from './fault.ts';
 import type { HealthPlan, RunPlan } from './plan.ts';
@@ -30,15 +31,16 @@ export function drawHealth(
  */
 export function drawLastingFault(random: RandomStream, plan: RunPlan): RunPlan {
   const { members, preVote, checkQuorum, versions, network, limits } = plan;
-  // Version 1 has no client sessions, so a put fails with its leader.
-  const canMask = members >= 3 && preVote && checkQuorum && versions?.old !== 1;
+  // Below that version, a half upgraded cluster serves nobody.
+  const serves = versions === undefined || versions.old >= servedVersionMin;
+  const canMask = members >= 3 && preVote && checkQuorum && serves;
   if (!random.chance(lastingChance) || !canMask) return plan;
   const on = {
     atMs: onsetMs,
     forMs: lastsMs,
     target: random.chance(0.7) ? 'leader' : random.integer(members),
   } as const;
-  const drawn = random.pick<Fault>([
+  const fault = random.pick<Fault>([
     { ...on, kind: 'pause' },
     { ...on, kind: 'disk-stall' },
     { ...on, kind: 'disk-stall' },
@@ -47,8 +49,6 @@ export function drawLastingFault(random: RandomStream, plan: RunPlan): RunPlan {
     { ...on, kind: 'one-way', direction: random.pick(['in', 'out']) },
     { atMs: onsetMs, forMs: lastsMs, kind: 'leader-link' },
   ]);
-  // Version 2 replaces only a leader that is silent.
-  const fault: Fault = versions?.old === 2 ? { ...on, kind: 'pause' } : drawn;
   return withinCapacity({
     ...plan,
     durationMs: onsetMs + lastsMs,

@@ -21,7 +21,7 @@ test('the fixed seeds draw everything between them', () => {
   const drawn = fixedSeeds.map((seed) => traitsOf(drawPlan(seed, {})));
   const names = features
     .map(({ name }) => name)
-    .filter((name) => !['balancer', 'slips', 'http', 'services', 'bulk'].includes(name));
+    .filter((name) => !['balancer', 'slips', 'http', 'services', 'bulk', 'quotas'].includes(name));
   const alone = [
     [
       'vanilla',
@@ -35,7 +35,7 @@ test('the fixed seeds draw everything between them', () => {
       'lmdb',
       'segments',
     ],
-    ['watchers', 'leases', 'locks', 'users', 'jobs', 'retention', 'version 1', 'version 2', 'version 3'],
+    ['watchers', 'leases', 'locks', 'users', 'jobs', 'retention', 'version 1', 'version 3', 'version 5'],
     [...scheduledFaultKinds, ...impairmentKinds, 'mode', 'raise'],
     ['hidden members', 'followed members', 'overload', 'wandering links', 'bulk'],
     [
@@ -50,12 +50,25 @@ test('the fixed seeds draw everything between them', () => {
       'slip with backup',
       'lost log',
       'version 4',
+      'version 6',
+      'held version',
     ],
   ].flat();
   const together = [
     [...names, 'sqlite', 'release', 'membership'],
-    ['progress', 'release', 'membership', 'slow flushes'],
+    ['progress', 'membership', 'slow flushes'],
     ['progress', 'backup'],
+    ...[
+      'vanilla',
+      'pipelined',
+      'nilext',
+      'ballast',
+      'memberLimits',
+      'segments',
+      'sqlite',
+      'lmdb',
+      'version 6',
+    ].map((trait) => ['quotas', trait]),
     ['services', 'release'],
     ['services', 'nilext'],
     ['http', 'users'],
@@ -87,6 +100,7 @@ function traitsOf(plan: RunPlan): ReadonlySet<string> {
     progress: plan.progress,
     overload: plan.overload,
     retention: plan.retention,
+    'held version': versions?.isHeld,
     'hidden members': plan.balancer?.hidesMembers,
     'followed members': plan.balancer?.followsMembers,
     watchers: watch.clients,

@@ -83,9 +83,9 @@ export type PlanChoices = FeatureChoices & {
  * cluster that crashes every second never shows the effects of a slow disk.
  */
 export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
-  // An overload has its own cluster and clients, so any choice rules it out, except those of no plain HTTP and no services.
+  // An overload has its own cluster and clients, so any choice rules it out, except those of no plain HTTP, services or quotas.
   const isFree = Object.entries(choices).every(
-    ([name, choice]) => ['http', 'services'].includes(name) && choice === false,
+    ([name, choice]) => ['http', 'services', 'quotas'].includes(name) && choice === false,
   );
   const overload = isFree ? drawOverload(seededRandom(seed, 'plan.load')) : null;
   if (overload !== null) return withOverload(drawPlan(seed, quietChoices), overload);
@@ -102,15 +102,24 @@ export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
     drawn.progress !== undefined,
     isBalanced,
   );
-  return withFeatures({ ...drawn, balancer, waitsForTransfers: true }, chosen, faults?.length !== 0);
+  const windowMaxBytes = faults === undefined ? drawWindow(seededRandom(seed, 'plan.window')) : undefined;
+  return withFeatures(
+    { ...drawn, balancer, windowMaxBytes, waitsForTransfers: true },
+    chosen,
+    faults?.length !== 0,
+  );
+}
+
+/** The writes of a simulation never fill a real window of proposals, so a fifth of the seeds have a tiny one. */
+function drawWindow(random: RandomStream): number | undefined {
+  return random.chance(0.2) ? random.pick([1, 100, 400]) : undefined;
 }
 
 function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
   const drawn = drawShape(seededRandom(seed, 'plan'));
   const shape = { ...drawn, ...definedOf(choices) };
   const { members, reads, durationMs } = shape;
-  const access = drawAccess(seededRandom(seed, 'plan.access'), choices);
-  const versions = drawVersions(seededRandom(seed, 'plan.versions'), shape, choices.versions, access.users);
+  const versions = drawVersions(seededRandom(seed, 'plan.versions'), shape, choices.versions);
   const { kinds, intensity } = drawSwarm(seed, choices, versions !== undefined);
   const spares = kinds.has('membership') ? 6 : 0;
   const drawnWorkload = drawWorkload(seededRandom(seed, 'plan.workload'), choices.workload ?? null);
@@ -155,7 +164,7 @@ function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
     watch: drawWatch(seededRandom(seed, 'plan.watch'), choices),
     leases,
     locks: drawLocks(seededRandom(seed, 'plan.locks'), leases, choices),
-    access: versions?.hasUsers === false ? { ...access, users: 0 } : access,
+    access: drawAccess(seededRandom(seed, 'plan.access'), choices),
     jobs,
     versions,
     health: drawHealth(

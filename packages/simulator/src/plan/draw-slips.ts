@@ -79,9 +79,10 @@ export type SlipPlan = Slip & {
   readonly troubles?: readonly SlipTrouble[];
   /** Whether all members keep a continuous backup in one bucket. Default false. */
   readonly hasBackup?: boolean;
-  /** Whether that bucket is a folder, and whether the members have `--wait-for-backup`. Default false. */
+  /** Whether that bucket is a folder. Default false. */
   readonly isFolder?: boolean;
-  readonly waitsForBackup?: boolean;
+  /** Whether a process without the backup's options runs first on each empty volume. Default false. */
+  readonly addsBackupLater?: boolean;
   /** The disk operation of a self-replacement, from 1, before which its host crashes. Only tests set it. */
   readonly replacementCrashStep?: number;
   /** Whether a second cluster has `--start-empty` at once. Default: it gets that when a member has refused to start. */
@@ -107,7 +108,7 @@ export function drawSlips(random: RandomStream, members: number): SlipPlan {
   const slip = drawSlipOfVolumes(random, members);
   const options = {
     isFolder: random.chance(0.4),
-    waitsForBackup: random.chance(0.2),
+    addsBackupLater: random.chance(0.5),
     startsEmpty: random.chance(0.5),
   };
   if (!random.chance(sharedBackupChance)) return { ...slip, ...options };

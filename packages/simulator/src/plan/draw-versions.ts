@@ -1,39 +1,47 @@
 import type { RandomStream } from '@quorate/raft/testing';
+import { servedVersionMin } from '@quorate/replica';
 import type { FaultSetting } from './draw-faults.ts';
 import type { Fault, Release } from './fault.ts';
 import type { RunPlan, VersionPlan } from './plan.ts';
 
-/** `mixed` starts on any earlier release, and a number on the release of that version. `current` has no old member. */
-export type VersionChoice = 'current' | 'mixed' | '1' | '2' | '3' | '4' | '5';
+/** `mixed` starts at an earlier cluster version, and `current` at the highest. */
+export type VersionChoice = 'current' | 'mixed';
 
-/** The share of seeds that start on an earlier release. */
+/** The share of seeds that start at an earlier cluster version. */
 const mixedChance = 0.2;
+/** The share of those whose old members serve clients, and the share that is never raised beyond that version. */
+const servingChance = 0.5;
+const heldChance = 0.2;
 /** Enough for the initial members and the spares of any plan. */
 const hostsMax = 16;
 
-/** Undefined if all members run this release. The release of version 1 has no mode `nilext`, so that starts on version 2. */
+/**
+ * Undefined if all members run this release. Version 2 has no raise, so its directories are like those of 1. No run
+ * starts there, and none in the mode `nilext` starts below it.
+ */
 export function drawVersions(
   random: RandomStream,
   { mode, durationMs }: Pick<RunPlan, 'mode' | 'durationMs'>,
   choice: VersionChoice | undefined,
-  users: number,
 ): VersionPlan | undefined {
   const isMixed = random.chance(mixedChance);
-  const drawn = random.pick([1, 2, 3, 4, 5] as const);
+  const old = random.between(1, servedVersionMin - 1);
   if (choice === 'current' || (choice === undefined && !isMixed)) return undefined;
-  const wanted = ({ mixed: drawn, 1: 1, 2: 2, 3: 3, 4: 4, 5: 5 } as const)[choice ?? 'mixed'];
-  const old = mode === 'nilext' && wanted === 1 ? 2 : wanted;
-  return {
-    old,
-    hasUsers: old >= 2 && users > 0,
+  const plan = {
+    old: old > 2 ? old : mode === 'nilext' ? 3 : 1,
     delayMs: Math.ceil(durationMs * random.pick([0.01, 0.04, 0.12])),
     joining: Array.from({ length: hostsMax }, () => random.pick(['old', 'old', 'new', 'held'] as const)),
+  };
+  return {
+    ...plan,
+    ...(random.chance(servingChance) && { old: servedVersionMin }),
+    isHeld: random.chance(heldChance),
   };
 }
 
 /**
- * Draws what the operator does in a mixed run: an upgrade of each host in the first half, some rollbacks and holds that
- * end again, requests for the raise, and a learner.
+ * Draws what the operator does in a mixed run: an early upgrade of the hosts, together or one by one, some rollbacks
+ * and holds that end again, requests for the raise, and a learner.
  */
 export function drawUpgrades(
   { members, durationMs }: FaultSetting,
@@ -46,20 +54,21 @@ export function drawUpgrades(
     return { atMs, kind: 'release', target, to, downMs: random.pick([1, 20, 200]), afterAnswer };
   };
   const faults: Fault[] = [];
+  const togetherMs = random.chance(0.4) ? timeMs(0.05, 0.25) : null;
   for (let host = 0; host < members + spares; host += 1) {
-    const atMs = host < members ? timeMs(0.1, 0.4) : timeMs(0.5, 0.9);
+    const atMs = host < members ? (togetherMs ?? timeMs(0.05, 0.25)) : timeMs(0.25, 0.5);
     faults.push(release(atMs, host, random.chance(0.12) ? 'held' : 'new'));
   }
   for (let count = random.integer(4); count > 0; count -= 1) {
-    const [atMs, host] = [timeMs(0.25, 0.6), random.integer(members)];
+    const [atMs, host] = [timeMs(0.1, 0.3), random.integer(members)];
     faults.push(
       release(atMs, host, random.pick(['old', 'old', 'old', 'held']), random.chance(0.4)),
-      release(atMs + timeMs(0.02, 0.3), host, 'new'),
+      release(atMs + timeMs(0.02, 0.15), host, 'new'),
     );
   }
   for (let count = random.pick([0, 0, 2, 6]); count > 0; count -= 1) {
-    faults.push({ atMs: timeMs(0.2, 1), kind: 'raise' });
+    faults.push({ atMs: timeMs(0.1, 0.6), kind: 'raise' });
   }
-  if (spares > 0) faults.push({ atMs: timeMs(0.1, 0.4), kind: 'membership', change: 'add-learner' });
+  if (spares > 0) faults.push({ atMs: timeMs(0.05, 0.25), kind: 'membership', change: 'add-learner' });
   return faults.filter(({ atMs }) => atMs < durationMs);
 }

@@ -1,4 +1,4 @@
-import { type ReplicationPresetName, replicationPreset } from '@quorate/raft';
+import type { ReplicationPresetName } from '@quorate/raft';
 import type { RandomStream } from '@quorate/raft/testing';
 import { defaultTransferLimits } from '@quorate/replica';
 import { entriesPerRound } from './capacity.ts';
@@ -9,8 +9,6 @@ import type { RunPlan } from './plan.ts';
 export type OverloadShape = {
   /** One key of one client, or the cluster by three clients with many keys. */
   readonly target: 'key' | 'cluster';
-  /** Whether the cluster stays at version 4, where the order of the writes to a key costs round trips. */
-  readonly isVersion4: boolean;
   readonly mode: ReplicationPresetName;
   /** The length of the overload, in timeouts. */
   readonly periods: number;
@@ -65,7 +63,7 @@ const slowCluster = {
 
 /** Turns a plan without faults, features and other clients into an overload. */
 export function withOverload(quiet: RunPlan, shape: OverloadShape): RunPlan {
-  const { target, isVersion4, mode, periods } = shape;
+  const { target, mode, periods } = shape;
   const entries = entriesPerRound({ ...slowCluster, mode });
   const timeoutMs = (entriesPerTimeout / entries) * flushMs;
   const forMs = periods * timeoutMs;
@@ -88,8 +86,6 @@ export function withOverload(quiet: RunPlan, shape: OverloadShape): RunPlan {
       downMs: 500,
     }),
   );
-  const flushesPerWrite = replicationPreset(mode).persistBeforeSend ? 2 : 1;
-  const writesPerFlush = target === 'key' && isVersion4 ? 1 / flushesPerWrite : entries;
   return {
     ...quiet,
     ...slowCluster,
@@ -97,14 +93,13 @@ export function withOverload(quiet: RunPlan, shape: OverloadShape): RunPlan {
     durationMs,
     network: { ...quiet.network, delayMeanUs: 500 },
     watch: { ...quiet.watch, compactMeanMs: null },
-    versions: isVersion4 ? { old: 4, hasUsers: false, delayMs: 100, joining: [] } : undefined,
     faults: [...slowDisks, ...failovers],
     overload: {
       fromMs,
       forMs,
       timeoutMs,
       ...(target === 'key' ? { clients: 1, keys: 1 } : { clients: 3, keys: 40 }),
-      capacityPerSecond: (writesPerFlush * 1000) / flushMs,
+      capacityPerSecond: (entries * 1000) / flushMs,
       failovers: failovers.map(({ atMs }) => ({ atMs, forMs: failoverMs })),
     },
   };
@@ -161,7 +156,6 @@ export function drawOverload(random: RandomStream): OverloadShape | null {
   if (!random.chance(overloadChance)) return null;
   return {
     target: random.pick(['key', 'cluster'] as const),
-    isVersion4: random.chance(0.3),
     mode: random.pick(['vanilla', 'pipelined', 'nilext'] as const),
     periods: 8,
     failovers: [{ kind: random.pick(['crash', 'power-loss'] as const), period: random.between(1, 5) }],

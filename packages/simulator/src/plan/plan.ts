@@ -1,8 +1,7 @@
 import type { ReplicationPresetName } from '@quorate/raft';
 import type { DiskSpeed } from '../disk/simulated-disk.ts';
 import type { NetworkProfile } from '../network/paths.ts';
-import type { BackupLimits, CompactionPolicy, TransferLimits } from '@quorate/replica';
-import type { RetentionPolicy } from '@quorate/replica/internal';
+import type { BackupLimits, CompactionPolicy, RetentionPolicy, TransferLimits } from '@quorate/replica';
 import type { BalancerPlan } from './balancer-plan.ts';
 import type { DowntimePlan } from './draw-downtime.ts';
 import type { SlipPlan } from './draw-slips.ts';
@@ -129,19 +128,26 @@ export type PlanLimits = {
   readonly pendingProposalsMax: number;
 };
 
-/** A cluster that is bootstrapped with an earlier release. */
+/** Tenants write below quotas of prefixes, which an operator changes. */
+export type QuotaPlan = {
+  readonly changeMeanMs: number;
+  /** See `StoreOptions`. Undefined for that of a server. */
+  readonly countStepKeys: number | undefined;
+};
+
+/** A cluster that is bootstrapped at an earlier version. Below `servedVersionMin`, its old members only write data. */
 export type VersionPlan = {
-  /** The version of that release. */
-  readonly old: 1 | 2 | 3 | 4 | 5;
-  /** Whether the run has users, which need version 2 from the start. */
-  readonly hasUsers: boolean;
+  /** The highest version that an old member understands. */
+  readonly old: number;
   /** See `VersionPolicy`. */
   readonly delayMs: number;
+  /** Whether all upgraded members hold the raise back for good, so that the cluster stays at `servedVersionMin`. */
+  readonly isHeld?: boolean;
   /** By host, the release with which an added member starts. */
   readonly joining: readonly Release[];
 };
 
-/** What the members do about an unhealthy leader. See `ReplicaOptions.health`. Releases below version 3 do nothing. */
+/** What the members do about an unhealthy leader. See `ReplicaOptions.health`. */
 export type HealthPlan = {
   /** Null: followers wait for the whole election timeout. */
   readonly silenceMinMs: number | null;
@@ -230,6 +236,8 @@ export type ClusterPlan = {
   readonly limits: PlanLimits;
   /** A program pipelines writes over HTTP, and the members cut their batches of proposals at this size. */
   readonly pipelining?: { readonly batchMaxBytes: number } | undefined;
+  /** Caps each member's window of proposals, so that a few writes queue before it. Default: no cap. */
+  readonly windowMaxBytes?: number | undefined;
   /** Small thresholds, so that logs are often compacted and members often need snapshots. */
   readonly compaction: CompactionPolicy;
   readonly transfer: TransferLimits;
@@ -237,6 +245,8 @@ export type ClusterPlan = {
   readonly waitsForTransfers?: boolean;
   /** Each member's space quota. The history may exceed it, and live data only with `ballast`. Default: none. */
   readonly quotaBytes?: number | undefined;
+  /** Default: no quotas of prefixes, and no tenants. */
+  readonly quotas?: QuotaPlan | undefined;
   /** By host. Default: all have the same limits. */
   readonly memberLimits?: readonly MemberLimits[] | undefined;
   /** Default: clients have the addresses of the members. */

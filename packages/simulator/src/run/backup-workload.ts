@@ -1,14 +1,13 @@
-import { parseObjectName, readSegment } from '@quorate/backup/internal';
 import type { Entry } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
-import type { BackupOptions } from '@quorate/replica';
+import { type BackupOptions, servedVersionMin } from '@quorate/replica';
 import { plainSealer } from '@quorate/replica/testing/plain-backup';
 import { checkRemovals, Holdings } from '../backup/bucket-history.ts';
 import { judgeDrills } from '../backup/drill-judge.ts';
 import { Drills } from '../backup/drills.ts';
 import { SimulatedBucket } from '../backup/simulated-bucket.ts';
 import { loggedStates } from '../backup/time-rule.ts';
-import { slowingFaults, TrueTimes } from '../backup/true-times.ts';
+import { TrueTimes } from '../backup/true-times.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { Life } from '../host/life.ts';
 import type { BackupPlan, RunPlan } from '../plan/plan.ts';
@@ -39,6 +38,13 @@ type Sample = {
 
 /** A leader takes its wall-clock time for right within a second and half a round trip. */
 const unnoticedSkewMs = 1500;
+const slowingFaults: ReadonlySet<string> = new Set([
+  'disk-stall',
+  'slow-disk',
+  'disk-full',
+  'stutter',
+  'pause',
+]);
 const sampleEveryMs = 250;
 /** The bound on the loss, with the periods of `drawBackup`. */
 const lossMaxMs = 2000;
@@ -64,7 +70,7 @@ export class BackupWorkload implements Workload {
     this.#plan = plan;
     this.#parts = parts;
     this.bucket = new SimulatedBucket(plan, parts.kernel, parts.trace, seededRandom(run.seed, 'bucket'));
-    this.trueTimes = new TrueTimes(run, parts);
+    this.trueTimes = new TrueTimes(parts);
     this.#drills = new Drills(parts, this.bucket, this.trueTimes);
   }
 
@@ -126,24 +132,8 @@ export class BackupWorkload implements Workload {
 
   /** Runs the last drills, and compares all of them with the committed `entries`. */
   async restore(entries: readonly Entry[], { truth, revisions }: LogReplay): Promise<Violation | null> {
-    const { trueTimes } = this;
-    const source = { bucket: this.bucket.ever, sealer: plainSealer() };
-    for (const change of this.bucket.changes) {
-      const object = parseObjectName(change.name);
-      if (change.bytes === null || object?.kind !== 'segment') continue;
-      trueTimes.uploadedSegment(
-        change,
-        await readSegment(source, object),
-        revisions[object.firstIndex - 2] ?? 1,
-      );
-    }
     await this.#drills.finish();
-    return judgeDrills(this.#drills.done, {
-      entries,
-      truth,
-      trueTimes,
-      states: loggedStates(entries, revisions),
-    });
+    return judgeDrills(this.#drills.done, { entries, truth, states: loggedStates(entries, revisions) });
   }
 
   get #restorableRevision(): number {
@@ -163,7 +153,7 @@ export class BackupWorkload implements Workload {
       leader === null ||
       leader.life === null ||
       leader.store === null ||
-      !leader.hasHealthAndBackup ||
+      leader.store.versions.formatVersion < servedVersionMin ||
       this.#isSlowed(atMs)
     ) {
       this.#samples = [];

@@ -3,7 +3,7 @@ import type { History, OperationRecord } from '../linearizability/history.ts';
 import type { SearchLimits } from '../linearizability/search.ts';
 import { checkStore } from '../linearizability/store-model.ts';
 import type { LogReplay } from './log-replay.ts';
-import type { CallRecord } from '../workload/call.ts';
+import type { Answer, CallRecord } from '../workload/call.ts';
 import { toOperation, toResult } from '../workload/call-translation.ts';
 import { commandKey } from '../workload/requests.ts';
 
@@ -34,6 +34,11 @@ const searchLimits: SearchLimits = { stepsMax: 1_000_000, configurationsMax: 200
  * compactions by members. Their revisions are known, and they may have happened at any time.
  */
 export function judgeHistory(records: readonly CallRecord[], replay: LogAnswers): HistoryVerdict {
+  const unfounded = records.find((record) => isUnfoundedRefusal(record, replay));
+  if (unfounded !== undefined) {
+    const explanation = `client ${unfounded.client} was refused for a quota, and the log has no such refusal`;
+    return { kind: 'violation', explanation };
+  }
   const end = records.length * 2 + 1_000_000;
   const callCounts = countCalls(records);
   const recorded = records
@@ -52,6 +57,18 @@ export function judgeHistory(records: readonly CallRecord[], replay: LogAnswers)
     case 'undecided':
       return { kind: 'undecided', reason: verdict.reason };
   }
+}
+
+/** The search leaves out a write that a quota has refused. The log must have that refusal, which `QuotaDecisions` judges. */
+function isUnfoundedRefusal(
+  { call, answer, writeId, isTranslated }: CallRecord,
+  replay: LogAnswers,
+): boolean {
+  const isRefusal = (each: Answer | null): boolean =>
+    each?.kind === 'refused' && each.code === 'quota-exceeded';
+  if (call.kind !== 'command' || isTranslated === true || !isRefusal(answer)) return false;
+  const logged = replay.answerTo(call.body, writeId);
+  return logged !== 'ambiguous' && !isRefusal(logged);
 }
 
 function complete(

@@ -14,6 +14,7 @@ import type { Entry } from '@quorate/raft';
 import { GuardedWrites } from '../checkers/guarded-writes.ts';
 import { checkLeaseKeys } from '../checkers/lease-keys.ts';
 import { PermissionHistory } from '../checkers/permission-history.ts';
+import { QuotaDecisions } from '../checkers/quota-decisions.ts';
 import { WatchTruth } from '../checkers/watch-truth.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { Answer } from '../workload/call.ts';
@@ -24,7 +25,7 @@ import { keysAtStake, type UnrecordedOperation, unrecordedOperation } from './un
 /** Replays the committed log of a run with another state machine. */
 export class LogReplay {
   /** The state machine after the last entry. */
-  readonly store = Store.open(new MemoryEngine());
+  readonly store: Store;
   /** The requests in the order of the log, without those of sessions, which may be retried. */
   readonly requests: { readonly member: bigint; readonly sequence: number; readonly index: number }[] = [];
   /** The revision after each entry. */
@@ -35,12 +36,13 @@ export class LogReplay {
   readonly guardedWrites = new GuardedWrites();
   /** What users might do at each index. */
   readonly permissions = new PermissionHistory();
+  readonly quotas: QuotaDecisions;
   /** The changes that are in no history of a client. */
   readonly unrecorded: UnrecordedOperation[] = [];
   /** The first violation of the rules for leases and their keys, or null. */
   leaseViolation: Violation | null = null;
   /** Executes the writes of a batch one by one, so that each change can be seen. */
-  readonly #single = Store.open(new MemoryEngine());
+  readonly #single: Store;
   #singleIndex = 0;
   /** The value of `#singleIndex` after each entry. */
   readonly #singleIndexAt = new Map<number, number>();
@@ -48,9 +50,16 @@ export class LogReplay {
   /** The first answers to the writes of sessions, by session and sequence. */
   readonly #sessionAnswers = new Map<string, Answer>();
 
-  /** `entries` are all applied entries from index 1 on. */
-  static run(entries: readonly Entry[]): LogReplay {
-    const replay = new LogReplay();
+  private constructor(countStepKeys: number | undefined) {
+    const options = countStepKeys === undefined ? {} : { countStepKeys };
+    this.store = Store.open(new MemoryEngine(), options);
+    this.#single = Store.open(new MemoryEngine(), options);
+    this.quotas = new QuotaDecisions(this.#single, countStepKeys);
+  }
+
+  /** `entries` are all applied entries from index 1 on. `countStepKeys` is that of the members. */
+  static run(entries: readonly Entry[], countStepKeys?: number): LogReplay {
+    const replay = new LogReplay(countStepKeys);
     for (const entry of entries) {
       replay.#apply(entry);
       replay.revisions.push(replay.store.revision);
@@ -96,14 +105,17 @@ export class LogReplay {
       this.requests.push({ ...command.requestId, index });
     }
     for (const single of singleCommands(command)) this.#observe(index, term, single);
+    this.quotas.compareBatched(index, this.store);
   }
 
   #observe(index: number, term: number, command: SingleCommand): void {
     const { body, session } = command;
     const atStake = keysAtStake(this.#single, body);
     const { revision } = this.#single;
+    const writeId = session === null ? null : `${session.session} ${session.sequence}`;
+    const isRetry = writeId !== null && this.#isAnswered(writeId);
     const outcome = this.permissions.observe(index, command, this.#single, () =>
-      this.#execute(term, command),
+      this.quotas.observe(index, { ...command, isRetry }, () => this.#execute(term, command)),
     );
     this.truth.observe(this.#single);
     this.guardedWrites.observe(this.#single);
@@ -121,8 +133,8 @@ export class LogReplay {
       this.#noteCompaction(body, answer);
       return;
     }
-    if (session !== null) {
-      this.#noteSessionAnswer(`${session.session} ${session.sequence}`, answer);
+    if (writeId !== null) {
+      if (!isRetry) this.#sessionAnswers.set(writeId, answer);
       return;
     }
     const key = commandKey(body);
@@ -137,13 +149,11 @@ export class LogReplay {
   }
 
   /** Only the first answer counts, unless the write was tried again after it lacked a permission or its predecessor. */
-  #noteSessionAnswer(writeId: string, answer: Answer): void {
+  #isAnswered(writeId: string): boolean {
     const first = this.#sessionAnswers.get(writeId);
     const mayRepeat =
       first?.kind === 'refused' && (first.code === 'out-of-order' || isAccessRefusal(first.code));
-    if (first === undefined || mayRepeat) {
-      this.#sessionAnswers.set(writeId, answer);
-    }
+    return first !== undefined && !mayRepeat;
   }
 
   #execute(term: number, command: SingleCommand | null): CommandOutcome | null {

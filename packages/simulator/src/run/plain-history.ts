@@ -116,7 +116,8 @@ function translateWrite(request: Write, response: HttpResponse | null, truth: Tr
   }
   if (response?.status === 409 || response?.status === 507) {
     const { call } = written(request, 0, '', undefined);
-    return { call, answer: { kind: 'refused', code: response.status === 409 ? 'not-a-number' : 'no-space' } };
+    const lack = response.body.includes('database space exceeded') ? 'no-space' : 'quota-exceeded';
+    return { call, answer: { kind: 'refused', code: response.status === 409 ? 'not-a-number' : lack } };
   }
   if (response?.hadNoEffect === true) return null;
   const stored = versions.find(({ value, version }, at) => {

@@ -13,15 +13,19 @@ describe('simulated clusters', () => {
     let answered = 0;
     let fills = 0;
     const http = { answers: 0, pages: 0, events: 0, resumptions: 0, cuts: 0 };
+    const quotas = { refusals: 0, countSteps: 0, writesWhileCounting: 0, reserveWrites: 0 };
     for (const seed of fixedSeeds) {
       const { violation, figures } = await runInThread(drawPlan(seed, {}), 'off');
       assert.equal(violation, null, `seed ${seed}: ${violation?.property}: ${violation?.explanation}`);
       answered += figures.operations.answered;
       fills += figures.fills ?? 0;
       for (const name of Object.keys(http) as (keyof typeof http)[]) http[name] += figures.http?.[name] ?? 0;
+      for (const name of Object.keys(quotas) as (keyof typeof quotas)[])
+        quotas[name] += figures.quotas?.[name] ?? 0;
     }
     assert(answered > fixedSeeds.length * 100, `only ${answered} operations were answered`);
     assert(fills > 0, 'live data never filled a quota');
+    assert(Math.min(...Object.values(quotas)) > 0, `too little meets quotas: ${JSON.stringify(quotas)}`);
     assert(Math.min(...Object.values(http)) > 0, `too little goes on over /kv/: ${JSON.stringify(http)}`);
   });
 

@@ -20,9 +20,12 @@ import { noWeights } from '../plan/workloads.ts';
 import { runSlips, type SlipFigures } from '../slips/run-slips.ts';
 import { HistoryRecorder } from '../workload/history-recorder.ts';
 import { KeyValueClient } from '../workload/key-value-client.ts';
+import type { RunParts } from '../workload/programs.ts';
 import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
 import { checkFastWrites } from '../checkers/fast-writes.ts';
 import type { ProgressFigures } from '../checkers/progress.ts';
+import type { QuotaFigures } from '../checkers/quota-decisions.ts';
+import { recountQuotas } from '../checkers/quota-recount.ts';
 import { LeaseDeadlines } from '../checkers/lease-deadlines.ts';
 import { LeaseEnds } from '../checkers/lease-ends.ts';
 import { type AccessFigures, AccessWorkload } from './access-workload.ts';
@@ -45,6 +48,7 @@ import { ProgressWorkload } from './progress-workload.ts';
 import { Recovery } from './recovery.ts';
 import { ServiceWorkload } from './service-workload.ts';
 import { SnapshotCounts, type SnapshotFigures } from './snapshot-counts.ts';
+import { TenantWorkload } from './tenant-workload.ts';
 import { type UndoFigures, UndoWorkload } from './undo-workload.ts';
 import { WatchWorkload } from './watch-workload.ts';
 import type { Workload } from './workload.ts';
@@ -86,6 +90,8 @@ export type RunFigures = {
   readonly fastWrites: number;
   /** How often live data filled the quota. */
   readonly fills?: number | undefined;
+  /** Null if the run has ended before its log was judged. */
+  readonly quotas: QuotaFigures | null;
   readonly versions: UpgradeDriver['figures'];
   /** Null unless the plan demands progress while its faults last. */
   readonly progress: ProgressFigures | null;
@@ -146,6 +152,7 @@ class Run {
   #violation: Violation | null = null;
   readonly #snapshotCounts = new SnapshotCounts();
   #slips: SlipFigures | null = null;
+  #quotas: QuotaFigures | null = null;
   #undecided = false;
   /** Whether the slips or the outages had a slow snapshot transfer. They have clusters of their own. */
   #hadSlowTransfer = false;
@@ -164,7 +171,7 @@ class Run {
     this.#times = new HistoryTimes(plan, () => this.#kernel.nowUs);
     this.#recorder = new HistoryRecorder((write) => this.#checkers.acknowledged(write));
     const versions =
-      plan.versions === undefined ? null : new ClusterVersions(report, plan.versions, () => this.#cluster);
+      plan.versions === undefined ? [] : ClusterVersions.of(report, plan.versions, () => this.#cluster);
     this.#cluster = new Cluster({
       plan,
       kernel: this.#kernel,
@@ -174,7 +181,7 @@ class Run {
         this.#observer(),
         this.#times,
         new LeaseDeadlines(report, plan, () => this.#kernel.nowUs),
-        ...(versions === null ? [] : [versions]),
+        ...versions,
         ...(plan.leases.clients + plan.locks.clients > 0 ? [leaseEnds] : []),
       ]),
       engineHostOf: (host) => engineHosts.of(host),
@@ -190,7 +197,7 @@ class Run {
     const upgrades = new UpgradeDriver({
       ...parts,
       plan,
-      versions,
+      versions: versions[0] ?? null,
       random: seededRandom(plan.seed, 'upgrades'),
     });
     this.#upgrades = upgrades;
@@ -209,7 +216,13 @@ class Run {
     this.#undo = this.#backup === null ? null : new UndoWorkload(this.#backup, parts);
     this.#plain = plan.http === undefined ? null : new PlainWorkload(plan, parts, recorder);
     this.#services = plan.services === undefined ? null : new ServiceWorkload(parts);
-    this.#workloads = [
+    this.#workloads = this.#allWorkloads(parts, leaseEnds);
+  }
+
+  /** Adds the workloads of which the run needs no figures. */
+  #allWorkloads(parts: RunParts, leaseEnds: LeaseEnds): Workload[] {
+    const plan = this.#plan;
+    return [
       new OrderWorkload(plan, parts),
       ...(plan.overload === undefined ? [] : [new OverloadWorkload(plan.overload, parts)]),
       new WatchWorkload(plan, parts),
@@ -219,6 +232,7 @@ class Run {
       this.#jobs,
       new ApplicationWorkload(plan, parts, this.#checkers.stateMachineSafety),
       this.#counters,
+      ...(plan.quotas === undefined ? [] : [new TenantWorkload(plan.quotas, parts)]),
       ...[this.#progress, this.#ballast, this.#backup, this.#undo, this.#plain, this.#services].filter(
         (workload) => workload !== null,
       ),
@@ -246,7 +260,7 @@ class Run {
       });
       if (this.#violation === null) {
         const { appliedEntries } = this.#checkers.stateMachineSafety;
-        const replay = LogReplay.run(appliedEntries);
+        const replay = LogReplay.run(appliedEntries, this.#plan.quotas?.countStepKeys);
         this.#judgeEnd(replay);
         const wrong = await this.#backup?.restore(appliedEntries, replay);
         if (wrong !== undefined && wrong !== null) this.#report(wrong);
@@ -282,6 +296,7 @@ class Run {
         transactions: this.#services?.resolved,
         fastWrites: this.#recorder.completeWrites.length,
         fills: this.#ballast?.fills,
+        quotas: this.#quotas,
         versions: this.#upgrades.figures,
         progress: this.#progress?.figures ?? null,
         undo: this.#undo?.figures ?? null,
@@ -328,7 +343,7 @@ class Run {
           this.#observeBacklog(member);
         }
       },
-      coreRestored: (member) => this.#observeStore(member, false),
+      coreRestored: (member) => this.#observeStore(member, false, true),
     };
   }
 
@@ -431,6 +446,8 @@ class Run {
   }
 
   #judgeEnd(replay: LogReplay): void {
+    this.#quotas = replay.quotas.figures;
+    if (replay.quotas.violation !== null) this.#report(replay.quotas.violation);
     const plainRecords = this.#plain?.history(replay) ?? [];
     for (const { client, call, answer } of plainRecords) {
       if (answer !== null) this.#checkers.acknowledged({ client, call, answer });
@@ -485,12 +502,16 @@ class Run {
     });
   }
 
-  #observeStore(identity: MemberIdentity, always: boolean): void {
-    const store = this.#cluster.at(identity.host)?.store;
-    if (store !== null && store !== undefined && !store.isInstalling && !store.isWithinEntry) {
-      this.#checkers.revisionOrder.observe(identity.name, store.appliedIndex, store.revision);
-      this.#checkers.stateDigest.observe(identity.name, store.appliedIndex, () => store.digest(), always);
-    }
+  #observeStore({ host, name }: MemberIdentity, always: boolean, hasStarted = false): void {
+    const member = this.#cluster.at(host);
+    const store = member?.store ?? null;
+    if (member === undefined || store === null || store.isInstalling || store.isWithinEntry) return;
+    // The member must find a damaged record by itself.
+    const recounts = always || (hasStarted && !this.#injector.injectedInto(member).stateDamage);
+    const miscount = recounts ? recountQuotas(name, store) : null;
+    if (miscount !== null) this.#report(miscount);
+    this.#checkers.revisionOrder.observe(name, store.appliedIndex, store.revision);
+    this.#checkers.stateDigest.observe(name, store.appliedIndex, () => store.digest(), always);
   }
 
   #noteLeader({ host }: MemberIdentity, { role, term }: RaftCore): void {

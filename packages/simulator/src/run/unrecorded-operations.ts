@@ -8,7 +8,7 @@ import { toOperation, toResult } from '../workload/call-translation.ts';
 /** A change of the store that is in no history of a client. */
 export type UnrecordedOperation = { readonly operation: StoreOperation; readonly result: StoreResult };
 
-/** The prefixes of keys that only clients with leases, locks, permissions, jobs, counters, typed values and `transact` use. These clients record no history. */
+/** The prefixes of keys that only clients with leases, locks, permissions, jobs, counters, typed values, quotas and `transact` use, and the operator of an old cluster. They record no history. */
 const unrecordedPrefixes: readonly string[] = [
   'leased/',
   'locks/',
@@ -17,6 +17,8 @@ const unrecordedPrefixes: readonly string[] = [
   'counters/',
   'typed/',
   'apps/',
+  'old/',
+  'tenants/',
 ];
 
 /** The keys of the lease that a command ends. */
@@ -63,6 +65,7 @@ export function unrecordedOperation(
     case 'switchNilext':
     case 'startTerm':
     case 'reportStale':
+    case 'quotaChange':
     case 'markTimes':
     case 'authChange':
     case 'writeBatch':

@@ -97,30 +97,6 @@ const timeSkippedInService: Scenario = {
 };
 
 /**
- * Below cluster version 4, a member misses two terms while the bucket is down, catches up, and then uploads what it has missed. It
- * stamps the writes of the second term by when it applied them. A refusal of their time offers only states before them.
- */
-const lateTimesInOlderFormat: Scenario = {
-  name: 'late-dates-in-older-format',
-  plan: (seed) =>
-    backedUpPlan(
-      seed,
-      3,
-      {
-        versions: { old: 3, hasUsers: false, delayMs: 150, joining: [] },
-        backup: backupWith([{ kind: 'down', atMs: 1500, forMs: 5000, host: null }]),
-      },
-      [
-        { atMs: 800, kind: 'transfer', to: 0, lateMs: 0, deafMs: 0 },
-        { atMs: 1550, kind: 'crash', target: 2, point: 'now', downMs: 3450 },
-        { atMs: 1600, kind: 'transfer', to: 1, lateMs: 0, deafMs: 0 },
-        { atMs: 6000, kind: 'transfer', to: 2, lateMs: 0, deafMs: 0 },
-      ],
-    ),
-  signs: [/n3 +creates \S+\/segments\/\d+-r\d+-20260101T000005/],
-};
-
-/**
  * Clocks go wrong and are corrected, on one host or on all, while members stop, are cut off and miss the bucket. Few ordinary
  * seeds have all of that at once, and they cost several times as much.
  */
@@ -168,6 +144,5 @@ export const backupScenarios: readonly Scenario[] = [
   timeSkippedInRestart,
   clockCorrectedInRestart,
   timeSkippedInService,
-  lateTimesInOlderFormat,
   wrongClocksInBackup,
 ];

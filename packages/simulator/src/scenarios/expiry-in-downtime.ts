@@ -54,8 +54,25 @@ const expiryInPause: Scenario = {
   signs: [/n1 +goes on/, /t1 .* misses t1\/0/],
 };
 
+/** After a pause the leader logs the deletions, and no follower can store them. The members hold their reads only for a time. */
+const expiryWithoutMajority: Scenario = {
+  name: 'expiry-without-majority',
+  plan: (seed) =>
+    outagePlan(seed, {
+      kind: 'pause',
+      forMs: 12_000,
+      lateMs: [0, 0, 0],
+      clockErrorsMs: [0, 0, 0],
+      areClocksWrongBefore: false,
+      // Longer than five election timeouts, and over before a key that expires after the pause is late.
+      followersStallMs: 3000,
+    }),
+  signs: [/some keys may have expired/, /no majority has taken the deletion/],
+};
+
 export const downtimeScenarios: readonly Scenario[] = [
   slowClockAfterDowntime,
   fastClockAfterDowntime,
   expiryInPause,
+  expiryWithoutMajority,
 ];

@@ -11,12 +11,12 @@ const long = {
   ],
 } as const;
 
-function overload(name: string, target: OverloadShape['target'], isVersion4: boolean): Scenario {
+function overload(name: string, target: OverloadShape['target']): Scenario {
   return {
     name,
     plan: (seed) => {
       const mode = modeOf(seed);
-      return withOverload(drawPlan(seed, quietChoices), { ...long, target, isVersion4, mode });
+      return withOverload(drawPlan(seed, quietChoices), { ...long, target, mode });
     },
     signs: [/succeeded\/refused\/late: .* \d+\/[1-9]\d+\//],
   };
@@ -24,8 +24,6 @@ function overload(name: string, target: OverloadShape['target'], isVersion4: boo
 
 /** At three times the capacity, writes succeed at a steady rate and in their order, and the others are refused early. */
 export const overloadScenarios: readonly Scenario[] = [
-  overload('busy-key', 'key', false),
-  overload('busy-key-version-4', 'key', true),
-  overload('busy-cluster', 'cluster', false),
-  overload('busy-cluster-version-4', 'cluster', true),
+  overload('busy-key', 'key'),
+  overload('busy-cluster', 'cluster'),
 ];

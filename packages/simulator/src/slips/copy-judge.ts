@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { standingStaleReports } from '@quorate/kv/internal';
+import { standingStaleReports } from '@quorate/kv';
 import { type Input, membersOf, type Output, type RaftCore } from '@quorate/raft';
 import { type Replica, ReplicaError } from '@quorate/replica';
 import { type Identity, StorageError } from '@quorate/storage';

@@ -29,7 +29,7 @@ export class CopyOperator {
     const real = hosts.map((_, host) => this.#control.newVolume(setup, host, 'real'));
     await this.#control.start(real, [0, 0, 20, 300]);
     await this.#control.establish(real);
-    const copies = await this.#takeCopies(slips, real);
+    const copies = await this.takeCopies(slips, real);
     await this.#work();
     await this.#setBack(slips, real, copies);
     await this.#work();
@@ -40,14 +40,17 @@ export class CopyOperator {
     troublemaker.stop();
     network.heal();
     backup?.bucket.endFaults();
-    await this.#awaitNoStaleReads();
+    await this.awaitNoStaleReads();
     const side =
       chooseSide(judge, slips.keeps) ?? chooseSide(judge, slips.keeps === 'real' ? 'copies' : 'real');
     if (side === null) trace.story('operator', 'needs a forced recovery');
     else await this.#keep(side, real);
   }
 
-  async #takeCopies({ hosts, taken }: OldCopies, real: readonly Volume[]): Promise<readonly Volume[]> {
+  async takeCopies(
+    { hosts, taken }: Pick<OldCopies, 'hosts' | 'taken'>,
+    real: readonly Volume[],
+  ): Promise<readonly Volume[]> {
     const take = async (original: Volume): Promise<Volume> => {
       const copy = this.#control.newVolume(original.setup, original.initialMember.host, 'copy');
       this.#parts.world.trace.story('operator', `copies the volume ${original.name}`);
@@ -95,7 +98,7 @@ export class CopyOperator {
   }
 
   /** A cluster that lacks writes which one of its members or its backup has must stop serving. */
-  async #awaitNoStaleReads(): Promise<void> {
+  async awaitNoStaleReads(): Promise<void> {
     const { world, judge, client, backup } = this.#parts;
     client.isWriting = false;
     judge.backedUp = (await backup?.spans()) ?? [];

@@ -159,7 +159,7 @@ export class Operator {
     // A disk that fails can lose the note of the bootstrap.
     const sound = production.filter(({ hasFailed, setup: { startsEmpty } }) => !hasFailed && !startsEmpty);
     const isWatched = sound.length === production.length || sound.some((each) => each.hasMissedBackup);
-    if (writes === 'before' && isWatched && (isDownAtStart || slips.isFolder === true))
+    if (writes === 'before' && isWatched && slips.isFolder === true)
       await control.until(
         'production stops for the backup that it has missed',
         () => this.#judge.figures.staleAlarms > 0,

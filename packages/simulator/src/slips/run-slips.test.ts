@@ -71,6 +71,19 @@ test('two timelines share a bucket under partitions and faults of disks, and eac
   assert.equal((await run({ ...slip, troubles: slipTroubles, hasBackup: true })).story, story);
 });
 
+test('volumes that were created without the backup are refused only beside an older history', async () => {
+  const { story } = await run({
+    kind: 'missing-volumes',
+    ...everyHost,
+    replacesMember: true,
+    hasBackup: true,
+    addsBackupLater: true,
+  });
+  const [first = '', second = ''] = story.split(/with the volume second-n1(.*)/s);
+  assert.doesNotMatch(first, /was created without/);
+  assert.match(second, /was created without backup-url, and lacks the data of an older history/);
+});
+
 for (const [writes, isFolder, alarms] of [
   ['after', true, 0],
   ['before', false, 0],
@@ -105,15 +118,4 @@ test('a real volume that returns to old copies stops their cluster, and either s
 test('old copies of all volumes stop for a backup that is ahead', async () => {
   const { story } = await run({ ...oldCopies, back: [], keeps: 'real', hasBackup: true });
   assert.match(story, /alarm STALE: the cluster serves nothing, because the backup/);
-});
-
-test('a leader takes uploads for those of a clone and begins a chain, and a successor that has started later serves on', async () => {
-  const trace = new Trace(new Kernel(), 'story');
-  const plan = drawPlan(911000122, {});
-  const { violation } = await runSlips(plan, plan.slips!, trace);
-  assert.equal(violation, null, violation?.explanation);
-  assert.match(
-    trace.lines.join('\n'),
-    /starts n2 with the volume real-n2.*another cluster with the same id has written.*n3 +begins the backup chain.*n2 +now leader.*STALE is cleared.*keeps the data/s,
-  );
 });

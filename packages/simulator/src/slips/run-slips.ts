@@ -8,7 +8,7 @@ import type { SlipPlan } from '../plan/draw-slips.ts';
 import type { RunPlan } from '../plan/plan.ts';
 import { CopyJudge } from './copy-judge.ts';
 import { CopyOperator } from './copy-operator.ts';
-import { Operator } from './operator.ts';
+import { Operator, type OperatorParts } from './operator.ts';
 import { SlipBackup } from './slip-backup.ts';
 import { SlipClient } from './slip-client.ts';
 import { SlipHost } from './slip-host.ts';
@@ -30,9 +30,14 @@ export type SlipResult = {
 /**
  * Lets the operator make a slip with a cluster that has the settings, the disks and the constant network faults of the plan.
  * `slips` may add partitions, faults of disks and a backup.
- * Its members run this release, because clusters below version 5 have no history ids, and they have no quota.
+ * Its members start at the highest version, and have no quota. A test may pass its own `operate`, to take the operator's steps in a fixed order.
  */
-export async function runSlips(drawn: RunPlan, slips: SlipPlan, lines: Trace): Promise<SlipResult> {
+export async function runSlips(
+  drawn: RunPlan,
+  slips: SlipPlan,
+  lines: Trace,
+  operate = runOperator,
+): Promise<SlipResult> {
   const plan = { ...drawn, versions: undefined, quotaBytes: undefined, memberLimits: undefined };
   const kernel = new Kernel();
   const trace = lines.on(kernel);
@@ -63,13 +68,17 @@ export async function runSlips(drawn: RunPlan, slips: SlipPlan, lines: Trace): P
   const client = new SlipClient(world, [...hosts, ...stagingHosts], judge);
   kernel.schedule(0, () => {
     client.start();
-    const parts = { world, hosts, stagingHosts, client, troublemaker, backup };
-    const operator =
-      judge instanceof CopyJudge ? new CopyOperator({ ...parts, judge }) : new Operator({ ...parts, judge });
-    operator.run().then(() => (outcome.isDone = true), broken);
+    const parts = { world, hosts, stagingHosts, judge, client, troublemaker, backup };
+    operate(parts).then(() => (outcome.isDone = true), broken);
   });
   await kernel.run(Number.MAX_SAFE_INTEGER, () => outcome.isDone || outcome.violation !== null).catch(broken);
   trace.story('operator', 'ends the slips');
   const figures = { ...judge.figures, faults: troublemaker.faults, restores: backup?.restores ?? 0 };
   return { violation: outcome.violation, figures, hadSlowTransfer: transfers.wasSlow };
+}
+
+async function runOperator({ judge, ...parts }: OperatorParts<CopyJudge | SlipJudge>): Promise<void> {
+  const operator =
+    judge instanceof CopyJudge ? new CopyOperator({ ...parts, judge }) : new Operator({ ...parts, judge });
+  return operator.run();
 }

@@ -1,9 +1,16 @@
-import { BackupError, type Chain, parseObjectName, readCatalog, type Span } from '@quorate/backup/internal';
-import type { BackupReader, ChainFilter } from '@quorate/backup/internal/reader';
+import {
+  BackupError,
+  type Chain,
+  parseObjectName,
+  parseTimelineRecord,
+  readCatalog,
+  type Span,
+} from '@quorate/backup';
+import type { BackupReader, ChainFilter } from '@quorate/backup/reader';
 import { seededRandom } from '@quorate/raft/testing';
-import type { BackupOptions } from '@quorate/replica';
-import { emptyRevision, type StartOutcome } from '@quorate/replica/internal';
+import { type BackupOptions, emptyRevision, type StartOutcome } from '@quorate/replica';
 import { openMemoryReader, plainSealer } from '@quorate/replica/testing/plain-backup';
+import type { Identity } from '@quorate/storage';
 import { strictObserver } from '../backup/drill.ts';
 import { SimulatedBucket } from '../backup/simulated-bucket.ts';
 import type { OneTimeline } from '../checkers/one-timeline.ts';
@@ -61,7 +68,7 @@ export class SlipBackup {
   }
 
   /** Checks a refusal, and notes whether a bootstrap can be the cause of an alarm. */
-  decided(volume: Volume, outcome: StartOutcome, sinceUs: number): void {
+  decided(volume: Volume, outcome: StartOutcome): void {
     const { slips, report } = this.#world;
     const hasWrites = this.bucket.ever.objects
       .keys()
@@ -71,14 +78,17 @@ export class SlipBackup {
         property: 'false-alarm',
         explanation: `${volume.name} refuses to start beside a backup without writes`,
       });
-    const wasDisturbed = (this.bucket.disturbedAtUs.get(volume.initialMember.host) ?? -1) >= sinceUs;
-    const wasHidden = slips.isFolder === true || (wasDisturbed && slips.waitsForBackup !== true);
     // An earlier write may still be on its way to the bucket.
-    if (
-      outcome.kind === 'bootstrap' &&
-      outcome.passed.some(({ answer }) => slips.isFolder === true || answer === null)
-    )
-      volume.hasMissedBackup = wasHidden && (hasWrites || this.#timelines.acknowledged.size > 0);
+    if (outcome.kind === 'bootstrap' && outcome.passed.length > 0 && slips.isFolder === true)
+      volume.hasMissedBackup = hasWrites || this.#timelines.acknowledged.size > 0;
+  }
+
+  /** Checks that the bucket has had another timeline than the directory's. */
+  refused(volume: Volume, { history }: Identity): void {
+    const records = [...this.bucket.ever.objects.keys()].flatMap((name) => parseTimelineRecord(name) ?? []);
+    if (records.some(({ historyId }) => historyId !== history?.id)) return;
+    const explanation = `${volume.name} refuses to start beside the backup of its own history`;
+    this.#world.report({ property: 'false-alarm', explanation });
   }
 
   /** Whether one restore gives all these writes. Restores the end of every span, which must be a state of one timeline. */

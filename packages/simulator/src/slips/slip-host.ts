@@ -1,15 +1,26 @@
 import assert from 'node:assert/strict';
-import { type BackupOptions, type Logger, type Replica, ReplicaError } from '@quorate/replica';
 import {
+  type BackupOptions,
   BootstrapGuard,
+  createdWithout,
   type Description,
+  type Logger,
+  type Replica,
+  ReplicaError,
   runStart,
   sourcesOf,
   type StartOutcome,
   type StartSettings,
-} from '@quorate/replica/internal';
-import { DataDirectory, type FileSystem, type Identity, StorageError } from '@quorate/storage';
-import { finishReplacement, type LogPlace, replaceOwner } from '@quorate/storage/internal';
+} from '@quorate/replica';
+import {
+  DataDirectory,
+  type FileSystem,
+  finishReplacement,
+  type Identity,
+  type LogPlace,
+  replaceOwner,
+  StorageError,
+} from '@quorate/storage';
 import { Audience, type RunObserver } from '../cluster/run-observer.ts';
 import { SimulatedMember } from '../cluster/simulated-member.ts';
 import { type AskedHost, SimulatedStartPeers, startLimits } from '../cluster/simulated-start.ts';
@@ -41,8 +52,10 @@ export interface VolumeWatcher {
 /** The bucket of the hosts, which also judges what they make of it. */
 export interface HostBackup {
   optionsOf(host: number, life: Life): BackupOptions;
-  /** A process without usable data, which began at `sinceUs`, has decided. */
-  decided(volume: Volume, outcome: StartOutcome, sinceUs: number): void;
+  /** A process without usable data has decided. */
+  decided(volume: Volume, outcome: StartOutcome): void;
+  /** A process has refused its directory, because of an older history in the bucket. */
+  refused(volume: Volume, owner: Identity): void;
 }
 
 type Process =
@@ -175,7 +188,19 @@ export class SlipHost implements AskedHost {
     this.start(volume);
   }
 
-  #partsOf(life: Life, { initialMember: { host, name }, disk, setup }: Volume): ProcessParts {
+  /** Whether the next process lacks the backup's options. The other slips count on hosts that do not restart by themselves. */
+  #runsScript({ disk }: Volume): boolean {
+    const { kind, addsBackupLater } = this.#world.slips;
+    const isSwap = kind === 'missing-volumes' || kind === 'reused-addresses' || kind === 'second-restore';
+    return isSwap && addsBackupLater === true && [...disk.files()].length === 0;
+  }
+
+  #partsOf(life: Life, volume: Volume): ProcessParts {
+    const {
+      initialMember: { host, name },
+      disk,
+      setup,
+    } = volume;
     const { kernel, trace, plan } = this.#world;
     const parts = {
       life,
@@ -187,7 +212,7 @@ export class SlipHost implements AskedHost {
       }),
       logger: storyLogger(trace, name),
     };
-    const backup = this.#backup?.optionsOf(host, life);
+    const backup = this.#runsScript(volume) ? undefined : this.#backup?.optionsOf(host, life);
     const bootstrapGuard =
       backup &&
       new BootstrapGuard({
@@ -223,7 +248,6 @@ export class SlipHost implements AskedHost {
       state: isReplacement ? 'existing' : 'new',
       hasSecret: isReplacement || !slips.isToldNew,
       canRequestAdmission: isReplacement || slips.replacesItself,
-      waitsForBackup: slips.waitsForBackup === true,
       directory: owner === null ? { kind: 'empty' } : { kind: 'unusable', owner },
     };
   }
@@ -240,15 +264,15 @@ export class SlipHost implements AskedHost {
     const { host, name } = volume.initialMember;
     const place = { fileSystem, path: dataPath, random, segmentMaxBytes: plan.segmentMaxBytes };
     const former = await ownerOf(place, volume);
-    if (former !== null && loss === null) return former;
+    if (former !== null && loss === null)
+      return (await this.#isRefused(former, parts, volume)) ? null : former;
     process.answer = withoutMember(volume.setup.clusterId, former !== null);
-    const sinceUs = kernel.nowUs;
     const peers = new SimulatedStartPeers({ kernel, network, life, host, hosts: this.#hosts });
     const outcome = await runStart(this.#settingsOf(volume, former), { ...parts, peers });
     assert(outcome !== null);
     const startsEmpty = parts.bootstrapGuard?.options.startsEmpty === true;
     assert(!startsEmpty || outcome.kind !== 'refuse' || outcome.code !== 'backup-exists');
-    if (!startsEmpty) this.#backup?.decided(volume, outcome, sinceUs);
+    if (!startsEmpty) this.#backup?.decided(volume, outcome);
     this.#keptVolume = outcome.kind === 'refuse' && outcome.code === 'other-history' ? volume : null;
     if (outcome.kind === 'refuse') {
       trace.story(name, String(outcome.reason));
@@ -256,7 +280,10 @@ export class SlipHost implements AskedHost {
       volume.setup.startsEmpty ||= outcome.code === 'backup-exists';
       return null;
     }
-    const owner = outcome.kind === 'join' ? { ...outcome.joined, name } : volume.newIdentity;
+    const given = parts.bootstrapGuard === undefined ? [] : (['backup-url'] as const);
+    const lacking = this.#backup && createdWithout(given, volume.setup.startsEmpty, parts.clock.wallMs());
+    const owner =
+      outcome.kind === 'join' ? { ...outcome.joined, name } : { ...volume.newIdentity, ...lacking };
     if (former === null) return owner;
     trace.story(owner.name, `gives up its data, which is unusable (${loss}), and joins as a new member`);
     this.#watcher.replaces(volume, owner);
@@ -265,6 +292,17 @@ export class SlipHost implements AskedHost {
     await replaceOwner({ ...place, successor: owner, oldData: loss === 'damaged' ? 'quarantine' : 'delete' });
     this.#isReplacing = false;
     return owner;
+  }
+
+  /** Searches the backup at the first start that has one, as a server does. */
+  async #isRefused(owner: Identity, { bootstrapGuard }: ProcessParts, volume: Volume): Promise<boolean> {
+    const refusal = (await bootstrapGuard?.searchOlderHistory(owner, startLimits, undefined)) ?? null;
+    if (refusal === null) return false;
+    this.#backup?.refused(volume, owner);
+    this.#world.trace.story(owner.name, String(refusal));
+    // The operator keeps the data.
+    volume.setup.startsEmpty = true;
+    return true;
   }
 
   #run(volume: Volume, owner: Identity, { life, bootstrapGuard }: ProcessParts): void {
@@ -278,7 +316,7 @@ export class SlipHost implements AskedHost {
       skew: { rate: plan.clockRates[host] ?? 1, leapMs: 0, wallOffsetMs: 0 },
       origin: { initialConfiguration: volume.initialConfiguration, joinedAt: null, joinedPeers: [] },
       release: 'new',
-      backupOf: () => this.#backup?.optionsOf(host, life),
+      backupOf: () => bootstrapGuard && this.#backup?.optionsOf(host, life),
       afterOpening: async (replica) => bootstrapGuard?.watch(replica),
       audience: new Audience(this.#watcher.starts(volume, owner, this)),
       ended: (_, { error }) => {
@@ -289,6 +327,9 @@ export class SlipHost implements AskedHost {
     });
     this.#process = { kind: 'member', member, owner };
     member.start(life);
+    // The operator adds the backup to a process that lacks it.
+    if (this.#backup !== null && bootstrapGuard === undefined)
+      life.after(random.pick([5, 100, 1000, 3000]) * 1000, () => this.start(volume));
   }
 }
 

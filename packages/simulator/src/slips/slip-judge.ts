@@ -1,5 +1,4 @@
-import { decodeCommand, EngineError, type Store, thisMember } from '@quorate/kv';
-import { standingStaleReports } from '@quorate/kv/internal';
+import { decodeCommand, EngineError, standingStaleReports, type Store, thisMember } from '@quorate/kv';
 import { type Entry, type LoggedConfiguration, type MemberId, membersOf, type RaftCore } from '@quorate/raft';
 import { type Replica, ReplicaError } from '@quorate/replica';
 import { type Identity, StorageError } from '@quorate/storage';

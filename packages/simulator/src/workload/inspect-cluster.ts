@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { maintenanceService } from '@quorate/protocol/internal';
 import type { EngineKind } from '../plan/plan.ts';
 import type { Program } from './programs.ts';
 
@@ -66,12 +65,7 @@ async function removeRole({ name, client: { roles }, kernel }: Program): Promise
   assert(!(await roles.list()).includes(role), `the role ${role} is listed after its removal`);
 }
 
-/** The client has no method for it. SQLite and LMDB copy their files in real time, which a run cannot wait for. */
-async function defragment({ process }: Program, endpoint: string, engine: EngineKind): Promise<void> {
-  if (engine === 'sqlite' || engine === 'lmdb') return;
-  const connection = process.connect(endpoint, { token: process.token });
-  const request = { path: maintenanceService.methods.defragment.path, body: new Uint8Array() };
-  await connection.connect(1000, undefined);
-  await connection.unary({ ...request, timeoutMs: 1000, signal: undefined, session: null, operation: null });
-  connection.close();
+/** SQLite and LMDB copy their files in real time, which a run cannot wait for. */
+async function defragment({ client }: Program, endpoint: string, engine: EngineKind): Promise<void> {
+  if (engine !== 'sqlite' && engine !== 'lmdb') await client.defragment(endpoint, { timeoutMs: 1000 });
 }

@@ -1,5 +1,5 @@
 import { QuorateError, type QuorateErrorCode } from '@quorate/client';
-import { sessionsService } from '@quorate/protocol/internal';
+import { sessionsService } from '@quorate/protocol';
 import type { RandomStream } from '@quorate/raft/testing';
 import { ClientProcess } from '../clients/client-process.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -188,6 +188,7 @@ export class KeyValueClient {
     const { code, outcome } = error;
     if (isStateDependent(code)) return this.#answered(open, { kind: 'refused', code });
     if (code === 'database-full') return this.#answered(open, { kind: 'refused', code: 'no-space' });
+    if (code === 'quota-exceeded') return this.#answered(open, { kind: 'refused', code });
     this.#hasFailed = true;
     if (outcome === 'unknown') this.#parts.recorder.unknown(open);
     else this.#parts.recorder.failed(open);

@@ -43,14 +43,13 @@ const writes = {
       .transaction()
       .then(operation.range({ prefix: key }), operation.put(key, value))
       .commit(),
-  typed: ({ client, process, random }, { key, id, value }) => {
+  typed: ({ client, process, random }, { key, value }) => {
     const pauseMs = random.exponential(3);
     const validate = async (): Promise<{ value: number }> => {
       await process.sleep(pauseMs);
       return { value: Number(value) };
     };
-    const store = id % 2 === 0 ? 'output' : 'input';
-    return client.values('', { '~standard': { version: 1, validate } }, { store }).put(key, Number(value));
+    return client.values('', { '~standard': { version: 1, validate } }).put(key, Number(value));
   },
   increment: ({ client }, { key, id }) => client.increment(key, id),
   expire: ({ client }, { key, id }) =>

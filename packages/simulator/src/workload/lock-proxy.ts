@@ -1,5 +1,5 @@
 import type { UnaryAttempt } from '@quorate/client';
-import { kvService, leaseService } from '@quorate/protocol/internal';
+import { kvService, leaseService } from '@quorate/protocol';
 import type { Interceptor } from '../clients/client-process.ts';
 import type { LeaseRecord } from './lease-record.ts';
 import { toText } from './requests.ts';

@@ -1,7 +1,14 @@
 import { type CommandBody, encodeCommand } from '@quorate/kv';
 import type { Call } from './call.ts';
-import type { Compare, PutRequest, RangeRequest, RequestOp } from '@quorate/protocol';
-import { Compare_CompareResult, Compare_CompareTarget, RangeRequest as Range } from '@quorate/protocol';
+import {
+  type Compare,
+  Compare_CompareResult,
+  Compare_CompareTarget,
+  type PutRequest,
+  type RangeRequest,
+  RangeRequest as Range,
+  type RequestOp,
+} from '@quorate/protocol';
 
 const nothing = new Uint8Array(0);
 

@@ -6,9 +6,9 @@ import {
   OperationMethod,
   PutManyRequest,
   RecordRequest,
-  type SessionStamp,
   sessionsService,
-} from '@quorate/protocol/internal';
+  type SessionStamp,
+} from '@quorate/protocol';
 import type { Interceptor } from '../clients/client-process.ts';
 import { localFailure } from '../clients/simulated-call.ts';
 

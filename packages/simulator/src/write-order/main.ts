@@ -9,7 +9,7 @@ import { timestampRules } from './timestamp-rules.ts';
 
 type Options = { readonly long?: true; readonly json?: true };
 
-const command = new Command('model-check:writes')
+const command = new Command('model-check writes')
   .description(
     'Searches every order of events around one-round-trip writes, within bounds. First it shows why the order of ' +
       'arrival is not enough, then it looks for a violation of the rules that Quorate uses.',

@@ -18,7 +18,7 @@ const faultEveryMaxMs = 8_000;
 const auditEveryMs = 60_000;
 
 const { durationMs, seed } = readOptions(
-  'soak:untidy',
+  'soak untidy',
   'Runs different programs, users and releases on one shared directory through faults, and checks writes, locks and resources.',
 );
 /**

@@ -1,10 +1,7 @@
 /**
  * The faults of the untidy machine. These combinations are left out, because the manual promises nothing for them:
  *
- * - Release 0.7.0 as root. It keeps the files that it creates, and so locks the service out.
- * - A start of 0.7.0 just after the host has copied the directory. It tries the lock first, and can become a second host.
- * - Deleted sockets under a host of 0.7.0, which does not make them again.
- * - A reinstall of 0.7.0, whose takeover needs the installed files. No program starts while its files are missing either.
+ * - A start of a program while its files are missing.
  * - Deleted sockets while the host copies the directory. Neither the socket nor the lock protects the store then.
  * - A deleted `lock`, or a copy in the place of the directory. Every process then fails, as documented.
  */
@@ -57,7 +54,7 @@ export class UntidyFaults {
     'sockets are deleted, and the host ends': async () => this.#deleteSockets(true),
     'host ends during a reinstall': async () => this.#endHostDuringReinstall(),
     'second program hosts': async () => this.#letSecondHost(),
-    '0.7.0 hosts': async () => this.#letOldHost(),
+    '1.1.0 hosts': async () => this.#letOldHost(),
     'root hosts': async () => this.#letRootHost(),
     'no process can host': async () => this.#leaveNoHost(),
   };
@@ -86,7 +83,7 @@ export class UntidyFaults {
     return name;
   }
 
-  /** Resolves to the worker that hosts. It replaces a host of 0.7.0, as an upgrade does. */
+  /** Resolves to the worker that hosts. It replaces a host of 1.1.0, as an upgrade does. */
   async letServiceHost(): Promise<Program> {
     const machine = this.#machine;
     const host = await machine.lastingHost();
@@ -101,7 +98,7 @@ export class UntidyFaults {
     await this.#machine.launch(this.#random.pick(['old-service', 'old-second']));
   }
 
-  /** Starts the workers and the process of 0.7.0 that are missing. */
+  /** Starts the workers and the process of 1.1.0 that are missing. */
   async #restart(): Promise<void> {
     const machine = this.#machine;
     while (machine.workers.length < 2) await machine.launch('service');
@@ -167,7 +164,7 @@ export class UntidyFaults {
     await this.#restart();
   }
 
-  /** A process of 0.7.0 tries the lock at once, and would often win. So it is paused until another process has taken over. */
+  /** Pauses the process of 1.1.0 until another process has taken over. */
   async #endHostWithoutOld(host: Program, how: Ending): Promise<void> {
     const machine = this.#machine;
     if (host === machine.old) return machine.end(host, how);

@@ -1,7 +1,6 @@
 // A copy reads Redis three times: to check it, to write it into closed queues, and to verify that it has not changed meanwhile.
 import { createHash } from 'node:crypto';
-import { compare, type Operation, operation, QuorateError } from '@quorate/client';
-import { OptionNames } from '@quorate/client/internal';
+import { compare, type Operation, operation, OptionNames, QuorateError } from '@quorate/client';
 import { adapterNames, type AdapterOptions, adapterSpellings } from '../../key-space.ts';
 import { type Counters, layoutVersion, type Meta, QueueKeys, unfinishedCopy } from '../store/layout.ts';
 import { storeOf } from '../store/prefix.ts';

@@ -66,7 +66,7 @@ type HeldLock = {
   sinceMs: number;
   durationMs: number;
   /** The conflicts that the call which finishes the job has met so far. Null while no such call is pending. */
-  finishConflicts: Readonly<Conflicts> | null;
+  finishConflicts: (() => Readonly<Conflicts>) | null;
 };
 
 /**
@@ -104,6 +104,10 @@ export class Renewals {
     this.#renewer = renewer;
     this.#settings = settings;
     this.#closed = closed;
+  }
+
+  get holdsLocks(): boolean {
+    return this.#locks.size > 0;
   }
 
   get lockDuration(): number {
@@ -200,7 +204,7 @@ export class Renewals {
   async renewUntilFinished<Result>(
     { id, token }: Pick<HeldLock, 'id' | 'token'>,
     result: Promise<Result>,
-    conflicts: Readonly<Conflicts>,
+    conflicts: () => Readonly<Conflicts>,
   ): Promise<Result> {
     const lock = this.#noteStarted(id, token === noToken ? this.#locks.get(id)?.token : token);
     if (lock === undefined) return result;
@@ -220,7 +224,7 @@ export class Renewals {
    */
   isFinishing(id: string): boolean {
     return (
-      (this.#locks.get(id)?.finishConflicts?.lostMs ?? Infinity) <
+      (this.#locks.get(id)?.finishConflicts?.().lostMs ?? Infinity) <
       conflictingLockDurationsMax * this.lockDuration
     );
   }

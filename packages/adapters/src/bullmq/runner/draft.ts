@@ -47,7 +47,7 @@ export type DraftOptions = {
    * unknown outcome, it shows whether the commit took effect.
    */
   readonly receiptIn: QueueKeys | null;
-  /** True if the store is full. It then refuses any commit with a put, so the commit may only delete. */
+  /** True if the store or the prefix is full. It may refuse any commit with a put, so the commit may only delete. */
   readonly onlyDeletes: boolean;
   readonly isStarving: boolean;
 };

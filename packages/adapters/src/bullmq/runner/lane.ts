@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type QuorateClient, QuorateError } from '@quorate/client';
-import { SendQueue } from '@quorate/client/internal';
+import { type CallOptions, type QuorateClient, QuorateError, SendQueue, withReserve } from '@quorate/client';
 import type { QueueKeys } from '../store/layout.ts';
 import {
   batchOperationsMax,
@@ -9,7 +8,14 @@ import {
   weightOf,
 } from '../store/queue-transaction.ts';
 import { type Attempt, type Batch, commitBatch, type LaneMemory } from './commit.ts';
-import { isTransient, pauseAfter, type ProducerTimeouts, throughOutages, withinTime } from './outages.ts';
+import {
+  isTransient,
+  lacksSpace,
+  pauseAfter,
+  type ProducerTimeouts,
+  throughOutages,
+  withinTime,
+} from './outages.ts';
 import { hasCommitted } from './receipts.ts';
 import { type Conflicts, Starvation } from './starvation.ts';
 
@@ -47,7 +53,7 @@ type Pending = PromiseWithResolvers<unknown> & {
    * faulty one fails.
    */
   isAlone: boolean;
-  /** True if a full store has refused this operation, which frees space. It then runs again without its puts. */
+  /** True if a full store or prefix has refused this operation, which frees space. It then runs again without its puts. */
   onlyDeletes: boolean;
 };
 
@@ -146,9 +152,11 @@ export class Lane {
       onlyDeletes: calls[0]?.onlyDeletes === true,
       onAttempt: (attempt) => (last = attempt),
     };
+    const usesReserve = calls.every((call) => this.#usesReserve(call));
+    const commit = async (options: CallOptions): Promise<Attempt> =>
+      commitBatch({ ...batch, callOptions: usesReserve ? withReserve('half', options) : options });
     try {
-      if (timeouts === null) return await commitBatch({ ...batch, callOptions: { signal: ending } });
-      return await withinTime(timeouts, async (callOptions) => commitBatch({ ...batch, callOptions }));
+      return await (timeouts === null ? commit({ signal: ending }) : withinTime(timeouts, commit));
     } catch (error) {
       if (!(error instanceof QuorateError && error.outcome === 'unknown') || last === null) throw error;
       const { revision, draft, outcomes } = last;
@@ -164,6 +172,10 @@ export class Lane {
       }
       throw new QuorateError('conflict', 'the commit has not taken effect', { cause: error });
     }
+  }
+
+  #usesReserve({ operation }: Pending): boolean {
+    return this.#options.timeouts === null || operation.usesReserve === true;
   }
 
   #settle({ outcomes, draft }: Attempt): void {
@@ -194,17 +206,22 @@ export class Lane {
     const isWorker = this.#options.timeouts === null;
     const mayFreeSpace = calls.some((call) => call.operation.freesSpace === true && !call.onlyDeletes);
     const mayHaveOneCause = code !== null && singleOperationRefusals.has(code);
-    if (calls.length > 1 && (mayHaveOneCause || (code === 'database-full' && mayFreeSpace))) {
+    const isFull = lacksSpace(error);
+    const mayFitAlone = mayFreeSpace || calls.some((call) => this.#usesReserve(call));
+    if (calls.length > 1 && (mayHaveOneCause || (isFull && mayFitAlone))) {
       for (const call of calls) call.isAlone = true;
-    } else if (code === 'database-full' && mayFreeSpace) {
+    } else if (isFull && mayFreeSpace) {
       first.isAlone = first.onlyDeletes = true;
+    } else if (isFull && isWorker && first.operation.onNoRoom === undefined) {
+      this.#pending[this.#head++]?.reject(error);
     } else if (isWorker && isTransient(error) && !first.onlyDeletes) {
+      if (isFull) first.operation.onNoRoom?.(error);
       await pauseAfter(error, signal);
     } else {
       if (isWorker && !sizeRefusals.has(code ?? '')) await pauseAfter(error, signal);
       // In an outage, also reject the calls that were waiting when the batch began. Otherwise each further batch would
       // wait for its own timeout.
-      const isOutage = !mayHaveOneCause && code !== 'database-full';
+      const isOutage = !mayHaveOneCause && !isFull;
       const end = isOutage ? submitted : (calls.at(-1) as Pending).number + 1;
       for (let call; (call = this.#pending[this.#head]) !== undefined && call.number < end; this.#head += 1)
         call.reject(error);
@@ -219,11 +236,12 @@ const sizeRefusals: ReadonlySet<string> = new Set([
 ]);
 /**
  * A single operation can make the store refuse its whole batch with these codes, as when a job's parent is in a queue
- * that the user may not write.
+ * that the user may not write, or that is at its quota.
  */
 const singleOperationRefusals: ReadonlySet<string> = new Set([
   ...sizeRefusals,
   'permission-denied',
+  'quota-exceeded',
   'invalid-argument',
 ]);
 

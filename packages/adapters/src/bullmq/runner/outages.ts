@@ -1,7 +1,6 @@
 import { setImmediate } from 'node:timers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type CallOptions, QuorateError, type QuorateErrorCode } from '@quorate/client';
-import { lateTimerMs } from '@quorate/client/internal';
+import { type CallOptions, lateTimerMs, QuorateError, type QuorateErrorCode } from '@quorate/client';
 
 /**
  * The pause before a worker repeats a failed request. It can be short, because the client has already retried until its
@@ -9,10 +8,12 @@ import { lateTimerMs } from '@quorate/client/internal';
  */
 const retryPauseMs = 200;
 /**
- * The pause after `database-full`. A full store stays full for long, and each refused commit makes the leader search
- * for the largest prefixes.
+ * The pause after a refusal for lack of space. A full store or prefix stays full for long, and each `database-full` makes
+ * the leader search for the largest prefixes.
  */
-const fullPauseMs = 1_000;
+export const fullPauseMs = 1_000;
+/** A worker reports a lack of space at this refusal in a row. Before that, other jobs or a compaction often make room. */
+export const reportedRefusal = 3;
 /**
  * A worker's call rejects only after this pause. BullMQ repeats a rejected fetch at once, and would otherwise spin
  * without letting timers fire.
@@ -32,6 +33,7 @@ const transientCodes: ReadonlySet<QuorateErrorCode> = new Set([
   'too-many-sessions',
   'too-many-watches',
   'database-full',
+  'quota-exceeded',
   'corrupt',
   'deadline-exceeded',
 ]);
@@ -42,6 +44,11 @@ export function isTransient(error: unknown): error is QuorateError {
   // An embedded member that has stopped after a failure never restarts, so retrying is useless.
   if (error.hasMemberStopped === true) return false;
   return error.isOutage || error.outcome === 'unknown' || transientCodes.has(error.code);
+}
+
+/** Whether a write was refused because the store or a prefix is full. */
+export function lacksSpace(error: unknown): error is QuorateError {
+  return error instanceof QuorateError && (error.code === 'database-full' || error.code === 'quota-exceeded');
 }
 
 /**
@@ -57,7 +64,7 @@ export async function pause(ms: number, signal?: AbortSignal): Promise<void> {
 
 export async function pauseAfter(error: unknown, signal?: AbortSignal): Promise<void> {
   if (!isTransient(error)) return pause(rejectionPauseMs, signal);
-  return pause(error.code === 'database-full' ? fullPauseMs : retryPauseMs, signal);
+  return pause(lacksSpace(error) ? fullPauseMs : retryPauseMs, signal);
 }
 
 /**

@@ -1,4 +1,4 @@
-import { type QuorateClient, QuorateError } from '@quorate/client';
+import { type QuorateClient, QuorateError, withReserve } from '@quorate/client';
 import { parseMeta, type QueueKeys } from '../store/layout.ts';
 
 /**
@@ -23,7 +23,7 @@ export async function hasCommitted(
       tx.put(receipt, '');
       return false;
     },
-    { signal, label: 'bullmq' },
+    withReserve('half', { signal, label: 'bullmq' }),
   );
   if (isPresent) return true;
   // Another process may have deleted the receipt when it trimmed old events, so search the store's history for it.

@@ -1,12 +1,12 @@
 // Makes the processes that write one queue take turns, so that none conflicts for ever. Decision 0033 explains turns.
 import {
+  attemptsPerTurn,
   type CallOptions,
   type QuorateClient,
   QuorateError,
   transactionOperationsMax,
   type Tx,
 } from '@quorate/client';
-import { attemptsPerTurn } from '@quorate/client/internal';
 import { parseMeta, type QueueKeys, queueOf } from '../store/layout.ts';
 import type { Write } from './draft.ts';
 

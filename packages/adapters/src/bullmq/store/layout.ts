@@ -5,8 +5,8 @@ import { textOf } from './given.ts';
 export const layoutVersion = 1;
 
 /**
- * Stored in place of the layout's version while `copyQueues` writes a queue. It reads as advice, because release 0.9.0
- * refuses an unknown version and quotes it in its error.
+ * Stored in place of the layout's version while `copyQueues` writes a queue. It reads as advice, because a reader
+ * that does not know it quotes it in its error.
  */
 export const unfinishedCopy = '"unfinished copy" (run copyQueues again)';
 

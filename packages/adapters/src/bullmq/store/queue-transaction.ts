@@ -1,4 +1,4 @@
-import { transactionOperationsMax } from '@quorate/client';
+import { type QuorateError, transactionOperationsMax } from '@quorate/client';
 import type { QueueEvent, QueueKeys } from './layout.ts';
 
 /**
@@ -85,7 +85,19 @@ export type QueueOperation<Result> = {
    * deletions, without events.
    */
   readonly freesSpace?: boolean;
+  /**
+   * With this, a worker's operation waits in its place when there is no space for it, and gets each refusal. Without, it
+   * rejects, so that it does not hold up the operations behind it, which may be those that would free some.
+   */
+  readonly onNoRoom?: (refusal: QuorateError) => void;
+  /** See `inReserve`. */
+  readonly usesReserve?: boolean;
 };
+
+/** Lets an operation in a producer's lane use the reserve of a full store or prefix, as all of a worker's do. */
+export function inReserve<Result>(operation: QueueOperation<Result>): QueueOperation<Result> {
+  return { ...operation, usesReserve: true };
+}
 
 const defaultExpectedReads = 2;
 const unexpectedReadsMax = 28;

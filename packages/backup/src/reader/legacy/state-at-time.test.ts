@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeCommand } from '@quorate/kv';
-import { withTimestamp } from '@quorate/kv/internal';
+import { encodeCommand, withTimestamp } from '@quorate/kv';
 import type { TimeMark } from '@quorate/protocol';
 import { catalogOf } from '../../format/catalog.ts';
 import { type BackupObject, newChainName, objectName } from '../../format/object-name.ts';

@@ -1,6 +1,6 @@
 // Reads the times of backups from before cluster version 6. Its rules are frozen, like the formats that it reads.
 import { isAuthChange, type StoreEntry } from '@quorate/kv';
-import { advice, flag, flags, joinAdvice } from '@quorate/protocol/internal';
+import { advice, flag, flags, joinAdvice } from '@quorate/text';
 import { BackupError } from '../../format/backup-error.ts';
 import type { Chain } from '../../format/catalog.ts';
 import {

@@ -1,4 +1,4 @@
-import { kvService, RangeRequest } from '@quorate/protocol/internal';
+import { kvService, RangeRequest } from '@quorate/protocol';
 import type { Caller } from '../../calls/caller.ts';
 import { QuorateError } from '../../quorate-error.ts';
 import type { ClusterRevision, Watcher } from './watcher.ts';

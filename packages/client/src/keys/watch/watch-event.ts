@@ -1,9 +1,5 @@
-import {
-  type Event,
-  Event_EventType as EventType,
-  KeyValue as WireKeyValue,
-  recognizeAcrossCopies,
-} from '@quorate/protocol/internal';
+import { type Event, Event_EventType as EventType, KeyValue as WireKeyValue } from '@quorate/protocol';
+import { recognizeAcrossCopies } from '@quorate/protocol/runtime';
 import { KeyValue } from '../key-value.ts';
 
 /** One change of one key. */

@@ -1,5 +1,5 @@
 import { grpcStatus } from '@quorate/grpc/client';
-import { watchService } from '@quorate/protocol/internal';
+import { watchService } from '@quorate/protocol';
 import { refusalsMax } from '../../calls/authenticator.ts';
 import { type CallFailure, isStreamLimit } from '../../transport/call-failure.ts';
 import type { Caller } from '../../calls/caller.ts';

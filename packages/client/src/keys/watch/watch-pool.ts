@@ -1,4 +1,4 @@
-import type { WatchCreateRequest } from '@quorate/protocol/internal';
+import type { WatchCreateRequest } from '@quorate/protocol';
 import type { Caller } from '../../calls/caller.ts';
 import { defer } from '../../clock.ts';
 import { WatchGroup } from './watch-group.ts';

@@ -1,4 +1,4 @@
-import { WatchRequest, WatchResponse } from '@quorate/protocol/internal';
+import { WatchRequest, WatchResponse } from '@quorate/protocol';
 import { copyOf } from '../../bytes.ts';
 import type { Caller } from '../../calls/caller.ts';
 import { noHistory } from '../../endpoints/cluster-guard.ts';

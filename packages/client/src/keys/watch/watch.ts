@@ -1,8 +1,5 @@
-import {
-  WatchCreateRequest,
-  WatchCreateRequest_FilterType as FilterType,
-  recognizeAcrossCopies,
-} from '@quorate/protocol/internal';
+import { WatchCreateRequest, WatchCreateRequest_FilterType as FilterType } from '@quorate/protocol';
+import { recognizeAcrossCopies } from '@quorate/protocol/runtime';
 import type { Bytes } from '../../bytes.ts';
 import type { Caller } from '../../calls/caller.ts';
 import { type KeyRange, toKeyRange, toWireRange } from '../key-range.ts';
@@ -90,7 +87,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
       startRevision,
       prevKv: options.previous ?? false,
       progressNotify: options.progress ?? false,
-      filters: only === undefined ? [] : [only === 'puts' ? FilterType.NODELETE : FilterType.NOPUT],
+      filters: only ? [only === 'puts' ? FilterType.NODELETE : FilterType.NOPUT] : [],
       fragment: true,
     });
     if (patienceMs !== Number.POSITIVE_INFINITY) natural('patienceMs', patienceMs);
@@ -106,7 +103,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
       revision: Math.min(revision, this.#revision),
     };
     this.#watcher = pool.watcherFor(request, patienceMs, seen);
-    this.#signal = options.signal;
+    this.#signal = options.signal ?? undefined;
     this.#target = target;
     this.#pool = pool;
     this.#batches = this.#run();

@@ -1,4 +1,4 @@
-import { type Event, type WatchCreateRequest, WatchRequest } from '@quorate/protocol/internal';
+import { type Event, type WatchCreateRequest, WatchRequest } from '@quorate/protocol';
 import { QuorateError } from '../../quorate-error.ts';
 import { toBatches, type WatchBatch } from './watch-event.ts';
 

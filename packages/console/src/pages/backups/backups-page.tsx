@@ -1,4 +1,4 @@
-import { backupFindings, type BackupMoment, type BackupState } from '@quorate/protocol/internal/findings';
+import type { BackupMoment, BackupState } from '@quorate/text/findings';
 import { type BackupSize, readClusterReport } from '../../api/cluster-report.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import { Advice } from '../../components/advice.tsx';
@@ -7,7 +7,10 @@ import { Notice } from '../../components/notice.tsx';
 import { shellCommand } from '../../components/shell-command.ts';
 import { Table } from '../../components/table.tsx';
 import { formatBytes, formatCount, formatSpan } from '../../components/units.ts';
+import { findingsOnBackup } from '../cluster/health.ts';
+import { leaderOf } from '../cluster/quorum.ts';
 import type { PageProps } from '../page.ts';
+import { coverageOf } from './coverage.ts';
 
 const intervalMs = 2_000;
 
@@ -17,67 +20,70 @@ export function BackupsPage({ api }: PageProps) {
     async (signal) => readClusterReport(api, { samples: 0, with_backup_size: true }, signal),
     intervalMs,
   );
-  const members = (report?.members ?? []).flatMap(({ id, name, state }) =>
-    state === null ? [] : [{ name, isLeader: state.leader === id, backup: state.backup }],
-  );
-  const states = members.flatMap(({ backup }) => backup ?? []);
-  const backup = states.find(({ isWriter }) => isWriter) ?? states[0];
+  const states = (report?.members ?? []).flatMap(({ state }) => state ?? []);
+  const leader = report && leaderOf(report);
+  // A deposed leader may still think that it is the writer.
+  const state = [leader?.state, ...states].find((each) => each?.backup);
+  const backup = state?.backup ?? undefined;
+  const isWriter = state === leader?.state && backup?.isWriter === true;
   // The reporter measures its own bucket, which differs from the writer's if their options do.
   const measured = report?.members.find(({ id }) => id === report.reporter)?.state?.backup;
   const size = measured?.url === backup?.url ? report?.backupSize : undefined;
-  const isLed = members.some(({ isLeader }) => isLeader);
   return (
     <div class="backups">
       <Notice title="Cannot read the state of the backup" error={error} />
-      {backup !== undefined && !isLed && (
-        <Notice title="No backup is written now" error={new Error('The cluster has no leader.')} />
+      {backup !== undefined && !leader?.state && (
+        <Notice title="No backup is written now" error={new Error('No leader answers.')} />
       )}
-      {backupFindings(members).map(
-        ({ level, text, advice }) =>
-          level !== 'ok' && (
-            <div key={text} class="notice" role="alert">
-              <strong>
-                {level === 'failure' ? 'Failure' : 'Warning'}: {text}
-              </strong>
-              <p>
-                <Advice text={advice} />
-              </p>
-            </div>
-          ),
+      {report &&
+        findingsOnBackup(report).map(
+          ({ level, text, advice }) =>
+            level !== 'ok' && (
+              <div key={text} class="notice" role="alert">
+                <strong>
+                  {level === 'failure' ? 'Failure' : 'Warning'}: {text}
+                </strong>
+                <p>
+                  <Advice text={advice} />
+                </p>
+              </div>
+            ),
+        )}
+      {backup !== undefined && (
+        <Backup
+          backup={backup}
+          size={size}
+          coverage={
+            error === null
+              ? coverageOf({ ...backup, isWriter }, state?.revision ?? 0)
+              : 'Unknown: no report arrives.'
+          }
+        />
       )}
-      {backup !== undefined && <Backup backup={backup} size={size} />}
       {backup === undefined && report !== null && <NoBackup />}
     </div>
   );
 }
 
-function Backup({ backup, size }: { readonly backup: BackupState; readonly size: BackupSize | undefined }) {
-  const { url, keyId, retentionMs, ageMs, oldest, newest } = backup;
+type BackupProps = {
+  readonly backup: BackupState;
+  readonly size: BackupSize | undefined;
+  readonly coverage: string;
+};
+
+function Backup({ backup, size, coverage }: BackupProps) {
+  const { url, keyId, retentionMs, oldest, newest } = backup;
   const key = keyId === null ? [] : ['--backup-key-file', 'KEY_FILE'];
   const facts = [
     ['Target', url],
     ['Can be restored from', momentText(oldest)],
     ['Can be restored up to', momentText(newest)],
-    [
-      'Age',
-      ageMs === 0
-        ? 'It has all changes.'
-        : `It lacks the changes of the last ${formatSpan(Math.max(ageMs, 1_000))}.`,
-    ],
+    ['Age', coverage],
     ['Size', sizeText(size)],
     ['Kept for', formatSpan(retentionMs)],
     ['Encryption', keyId === null ? 'none' : `with the key ${keyId}`],
   ] as const;
-  const restore = [
-    '--at',
-    '10m ago',
-    '--name',
-    'NAME',
-    '--data-dir',
-    'NEW_DIRECTORY',
-    '--bump-revision',
-    '1000000',
-  ];
+  const restore = ['--at', '10m ago', '--name', 'NAME', '--data-dir', 'NEW_DIRECTORY'];
   return (
     <>
       <Table
@@ -151,7 +157,7 @@ function NoBackup() {
 }
 
 function momentText(moment: BackupMoment | null): string {
-  if (moment === null) return 'nothing yet';
+  if (moment === null) return 'no moment is known';
   return `${utc(moment.timeMs)}, revision ${formatCount(moment.revision)}`;
 }
 

@@ -1,51 +1,42 @@
-import { useState } from 'preact/hooks';
-import { parseMemberUrl, planStart, type StartPlan } from '@quorate/protocol/internal/findings';
+import { useRef, useState } from 'preact/hooks';
+import { memberAt, parseMemberUrl, planStart, type StartedMember } from '@quorate/text/findings';
 import type { Api } from '../../api/api.ts';
-import type { ClusterReport } from '../../api/cluster-report.ts';
+import type { ClusterReport, MemberReport } from '../../api/cluster-report.ts';
+import { idOf } from '../../api/json-values.ts';
 import { may } from '../../api/rights.ts';
 import { Button } from '../../components/button.tsx';
 import { CommandBlock } from '../../components/command-block.tsx';
 import { Dialog } from '../../components/dialog.tsx';
+import { shownName } from '../../components/shown-name.ts';
 import { Notice } from '../../components/notice.tsx';
 import { shellCommand, shellWord } from '../../components/shell-command.ts';
 import { submitted } from '../../components/submitted.ts';
 import { useAttempts } from '../../components/use-attempts.ts';
-import { memberAdd, startedMember } from './cluster-methods.ts';
-import { leaderOf } from './quorum.ts';
+import { memberAdd } from './cluster-methods.ts';
+import { Changed, useAsk } from './questions.tsx';
+import { hasStarted, leaderOf, nameOf } from './quorum.ts';
 
-type AddMemberProps = { readonly api: Api; readonly report: ClusterReport };
-
-/** The member that was added, and the command that starts it. */
-type Added = StartPlan & { readonly name: string; readonly peerUrl: URL };
+/** The names that members got on this page, by peer URL. The cluster learns a name only when its member starts. */
+const givenNames = new WeakMap<Api, Map<string, string>>();
 
 /** A button that adds a member to the cluster, and then says how to start it. */
-export function AddMember(props: AddMemberProps) {
-  const [isOpen, setOpen] = useState(false);
-  const [added, setAdded] = useState<Added | null>(null);
-  const close = (): void => {
-    setOpen(false);
-    setAdded(null);
-  };
-  return (
-    <>
-      {may.administer() && <Button onClick={() => setOpen(true)}>Add a member</Button>}
-      {isOpen && added === null && <AddDialog {...props} onAdded={setAdded} onClose={close} />}
-      {added !== null && <StartDialog added={added} onClose={close} />}
-    </>
-  );
+export function AddMember({ api }: { readonly api: Api }) {
+  const ask = useAsk();
+  const open = (): void => ask((latest) => <AddDialog api={api} {...latest} />);
+  return may.administer() && <Button onClick={open}>Add a member</Button>;
 }
 
-type AddDialogProps = AddMemberProps & {
-  readonly onAdded: (added: Added) => void;
-  readonly onClose: () => void;
-};
+type DialogProps = { readonly api: Api; readonly now: ClusterReport; readonly onClose: () => void };
 
-function AddDialog({ api, report, onAdded, onClose }: AddDialogProps) {
+function AddDialog({ api, now, onClose }: DialogProps) {
+  const [added, setAdded] = useState<Added | null>(null);
   const [name, setName] = useState('');
   const [url, setUrl] = useState('');
   const [isLearner, setLearner] = useState(false);
   const { isBusy, error, attempt, forgetError } = useAttempts();
-  const add = async (): Promise<void> => onAdded(await addMember(api, report, { name, url, isLearner }));
+  const add = async (): Promise<void> => setAdded(await addMember(api, now, { name, url, isLearner }));
+  if (added !== null)
+    return <StartDialog api={api} member={added} report={now} now={now} onClose={onClose} />;
   return (
     <Dialog title="Add a member" onClose={onClose}>
       <form onSubmit={submitted(() => attempt(add))} onInput={forgetError}>
@@ -94,6 +85,7 @@ function AddDialog({ api, report, onAdded, onClose }: AddDialogProps) {
   );
 }
 
+type Added = Pick<MemberReport, 'id' | 'peerUrls'>;
 type Wish = { readonly name: string; readonly url: string; readonly isLearner: boolean };
 
 function addCommand({ name, url, isLearner }: Wish): string {
@@ -106,32 +98,73 @@ async function addMember(api: Api, report: ClusterReport, { name, url, isLearner
   if (peerUrl === null)
     throw new Error(`${url} is not such a URL. Write http://HOST:PORT or https://HOST:PORT.`);
   if (report.members.some((member) => member.name === name)) {
-    throw new Error(`There already is a member ${name}. Choose another name, or remove that member first.`);
+    throw new Error(
+      `There already is a member ${shownName(name)}. Choose another name, or remove that member first.`,
+    );
   }
-  const answer = await api.call(memberAdd, { peerURLs: [peerUrl.origin], isLearner });
-  const cluster = (answer.members ?? []).map((member) => ({
-    ...startedMember(member),
-    ...(member.ID === answer.member?.ID && { name }),
+  // A member without client URLs may never get one, so only its peer URL counts here.
+  const listening = startedMembers(report).map((each) => ({
+    ...each,
+    clientUrls: [each.peerUrl, ...(each.clientUrls ?? [])],
   }));
-  const settings = leaderOf(report)?.state?.settings ?? [];
-  return { name, peerUrl, ...planStart({ name, peerUrl: peerUrl.origin }, cluster, undefined, settings) };
+  const user = memberAt(peerUrl.origin, listening);
+  if (user !== undefined)
+    throw new Error(`The member ${shownName(user.name)} uses this port. Choose another one.`);
+  // The name is noted first, because the member may be added although the answer is lost.
+  givenNames.set(api, (givenNames.get(api) ?? new Map<string, string>()).set(peerUrl.origin, name));
+  const answer = await api.call(memberAdd, { peerURLs: [peerUrl.origin], isLearner });
+  return { id: idOf(answer.member?.ID), peerUrls: [peerUrl.origin] };
 }
 
-type StartDialogProps = { readonly added: Added; readonly onClose: () => void };
+function startedMembers({ members }: ClusterReport): readonly StartedMember[] {
+  return members.map((each) => ({
+    name: nameOf(each),
+    peerUrl: each.peerUrls[0] ?? '',
+    clientUrls: each.clientUrls,
+  }));
+}
 
-function StartDialog({ added, onClose }: StartDialogProps) {
-  const { name, peerUrl, args, needsCertificate, preparation } = added;
+type StartDialogProps = DialogProps & { readonly member: Added; readonly report: ClusterReport };
+
+/** Shows the command that starts a member which was added. */
+export function StartDialog({ api, member, report, now, onClose }: StartDialogProps) {
+  const [seen] = useState(report);
+  const [peerUrl = ''] = member.peerUrls;
+  const givenName = givenNames.get(api)?.get(peerUrl);
+  const [typedName, setTypedName] = useState('');
+  const name = givenName ?? (typedName || member.id);
+  const started = { name, peerUrl };
+  const cluster = [...startedMembers(seen).filter((each) => each.peerUrl !== peerUrl), started];
+  const settings = (leaderOf(seen)?.state ?? seen.members.find(({ state }) => state)?.state)?.settings ?? [];
+  const { args, needsCertificate, preparation } = planStart(started, cluster, undefined, settings);
   const command = ['quorate serve', ...args.map(shellWord)].join(' \\\n  ');
+  const present = now.members.find(({ id }) => id === member.id);
+  // The report may not have a member yet that was added a moment ago.
+  const wasListed = useRef(false);
+  wasListed.current ||= present !== undefined;
+  const change = present
+    ? hasStarted(present) && 'It has started.'
+    : wasListed.current && 'It was removed from the cluster.';
   return (
-    <Dialog title={`${name} is added. Now start it`} onClose={onClose}>
+    <Dialog title={`${shownName(givenName ?? member.id)} is added. Now start it`} onClose={onClose}>
+      {givenName === undefined && (
+        <label>
+          Name, which the cluster learns when the member starts
+          <input value={typedName} onInput={({ currentTarget }) => setTypedName(currentTarget.value)} />
+        </label>
+      )}
       {needsCertificate && (
         <CommandBlock
           title="First make its certificate, where the key of your CA is"
-          command={shellCommand(['quorate', 'certs', 'create', '--member', `${name}=${peerUrl.origin}`])}
+          command={shellCommand(['quorate', 'certs', 'create', '--member', `${name}=${peerUrl}`])}
         />
       )}
       {preparation !== '' && <p>{preparation}</p>}
-      <CommandBlock title={`Run this on ${peerUrl.hostname}, in an empty directory`} command={command} />
+      <CommandBlock
+        title={`Run this on ${new URL(peerUrl).hostname}, in an empty directory`}
+        command={command}
+      />
+      <Changed text={change} />
       <div class="actions">
         <Button kind="primary" onClick={onClose}>
           Done

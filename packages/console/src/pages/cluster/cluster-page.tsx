@@ -1,4 +1,5 @@
 import { CommandBlock } from '../../components/command-block.tsx';
+import { shownName } from '../../components/shown-name.ts';
 import { Notice } from '../../components/notice.tsx';
 import { counted, formatCount } from '../../components/units.ts';
 import type { PageProps } from '../page.ts';
@@ -8,6 +9,7 @@ import { FailoverSteps } from './failover-steps.tsx';
 import { HistoryPlots } from './history-plots.tsx';
 import { HealthBanner } from './health-banner.tsx';
 import { MemberTable } from './member-table.tsx';
+import { Questions } from './questions.tsx';
 import { latestTermOf, quorumOf } from './quorum.ts';
 import { SingleOverview } from './single-overview.tsx';
 import { useCluster } from './use-cluster.ts';
@@ -24,18 +26,18 @@ export function ClusterPage({ api }: PageProps) {
   // A member has this setting only if it does not listen for peers.
   const mayGrow = single?.state.settings?.some(({ name }) => name === 'listen-peer-urls') !== true;
   const facts = [
-    single === null ? counted(voters, 'voter') : single.member.name,
+    single === null ? counted(voters, 'voter') : shownName(single.member.name),
     ...(learners === 0 ? [] : [counted(learners, 'learner')]),
     `cluster version ${view.versions.clusterVersion}`,
     `term ${latestTermOf(report.members)}`,
     `revision ${formatCount(Math.max(0, ...report.members.map(({ state }) => state?.revision ?? 0)))}`,
   ];
   return (
-    <>
+    <Questions report={report}>
       {single === null ? (
         <>
           <HealthBanner view={view} error={error} isBalanced={api.isBalanced} />
-          <FailoverSteps failover={view.failover} nowMs={view.receivedMs} />
+          <FailoverSteps failover={view.failover} report={report} nowMs={view.receivedMs} />
           <Alarms api={api} report={report} />
         </>
       ) : (
@@ -44,7 +46,7 @@ export function ClusterPage({ api }: PageProps) {
       <div class="heading">
         <h2>{single === null ? 'Members' : 'Member'}</h2>
         <span class="muted">{facts.join(', ')}</span>
-        <div>{mayGrow && <AddMember api={api} report={report} />}</div>
+        <div>{mayGrow && <AddMember api={api} />}</div>
       </div>
       {single === null && <MemberTable api={api} view={view} />}
       {single === null && api.host !== null && (
@@ -55,6 +57,6 @@ export function ClusterPage({ api }: PageProps) {
       )}
       <CommandBlock command="quorate status" />
       <HistoryPlots view={view} />
-    </>
+    </Questions>
   );
 }

@@ -1,10 +1,15 @@
+import type { ClusterReport } from '../../api/cluster-report.ts';
 import { formatSpan, formatTime } from '../../components/units.ts';
 import type { Failover } from './failover.ts';
 
-type FailoverStepsProps = { readonly failover: Failover | null; readonly nowMs: number };
+type FailoverStepsProps = {
+  readonly failover: Failover | null;
+  readonly report: ClusterReport;
+  readonly nowMs: number;
+};
 
 /** The latest failover, step by step as it happens. */
-export function FailoverSteps({ failover, nowMs }: FailoverStepsProps) {
+export function FailoverSteps({ failover, report, nowMs }: FailoverStepsProps) {
   if (failover === null) return null;
   const { lost, successor, isBack } = failover;
   // The page sees only reports, so the cluster was without a leader for less than this.
@@ -28,7 +33,12 @@ export function FailoverSteps({ failover, nowMs }: FailoverStepsProps) {
           A majority elected it in term {successor.term}.
         </li>
       )}
-      {isBack ? (
+      {!report.members.some(({ id }) => id === lost.id) ? (
+        <li>
+          <strong>{lost.name} was removed</strong>It is no longer a member, and cannot come back with its
+          data.
+        </li>
+      ) : isBack ? (
         <li class="done">
           <strong>{lost.name} is back</strong>It gets what it has missed from the log.
         </li>

@@ -40,3 +40,11 @@ test('a member that may be cut off declares neither the leader nor the cluster d
   assert.equal(failoverIn(before, alone), null);
   assert.equal(healthOf(reportOf(...alone)).sentence, 'The cluster cannot write, or m2 is cut off from it.');
 });
+
+test('the banner and the steps show a space at the end of a name', () => {
+  const named = (members: MemberReport[]) => members.map((each) => ({ ...each, name: `${each.name} ` }));
+  const failover = failoverIn(named(before), named(withoutFirst(after)));
+  assert.deepEqual([failover?.lost.name, failover?.successor?.name], ['m1\\x20', 'm2\\x20']);
+  const { sentence, explanation } = healthOf(reportOf(...named(withoutFirst(after))));
+  assert.match(`${sentence} ${explanation}`, /m1\\x20 does not answer.*m2\\x20 leads/);
+});

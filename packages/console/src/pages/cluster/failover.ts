@@ -1,5 +1,5 @@
 import type { ClusterReport } from '../../api/cluster-report.ts';
-import { isAnswering, latestTermOf, leaderOf, lonelyReporterOf, nameOf } from './quorum.ts';
+import { isAnswering, latestTermOf, leaderOf, lonelyReporterOf, shownNameOf } from './quorum.ts';
 
 /** A leader, and when the page saw it lead. */
 type Sighting = {
@@ -29,7 +29,7 @@ export function leadershipAfter(before: Leadership, report: ClusterReport, timeM
   const leader = leaderOf(report);
   const seen =
     leader !== null && isAnswering(leader)
-      ? { id: leader.id, name: nameOf(leader), term: latestTermOf(report.members), timeMs }
+      ? { id: leader.id, name: shownNameOf(leader), term: latestTermOf(report.members), timeMs }
       : null;
   const isSilent = ({ id }: Sighting): boolean =>
     report.members.some((each) => each.id === id && !isAnswering(each));

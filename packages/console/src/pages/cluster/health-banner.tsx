@@ -1,12 +1,13 @@
 import type { ComponentChildren } from 'preact';
-import type { Level } from '@quorate/protocol/internal/findings';
+import type { Level } from '@quorate/text/findings';
 import { ApiError } from '../../api/api-error.ts';
-import type { MemberReport } from '../../api/cluster-report.ts';
+import type { ClusterReport, MemberReport } from '../../api/cluster-report.ts';
 import { Advice } from '../../components/advice.tsx';
 import { formatSpan, formatTime } from '../../components/units.ts';
 import { useNow } from '../../components/use-now.ts';
 import { type Health, healthOf, linesOnBackup, type Remark, remarksOn, remarksOnVersion } from './health.ts';
-import { nameOf } from './quorum.ts';
+import { OtherConsoles } from './other-consoles.tsx';
+import { memberWithOrigin, shownNameOf } from './quorum.ts';
 import type { ClusterView } from './use-cluster.ts';
 
 type HealthBannerProps = {
@@ -32,10 +33,13 @@ export function HealthBanner({
   const nowMs = useNow();
   const isFresh = error === null && nowMs - receivedMs < freshMs;
   if (!isFresh) {
-    const own = isBalanced ? undefined : report.members.find(({ id }) => id === report.reporter);
+    const home = isBalanced ? undefined : memberWithOrigin(report, location.origin);
     return (
-      <Banner isStale {...silenceOf(own, receivedMs, nowMs, error)}>
-        <OtherConsoles members={report.members.filter((member) => member !== own)} />
+      <Banner isStale {...silenceOf(causeOf(report, home, isBalanced), receivedMs, nowMs, error)}>
+        <OtherConsoles
+          title="Ask another member:"
+          members={report.members.filter((member) => member !== home)}
+        />
       </Banner>
     );
   }
@@ -59,38 +63,23 @@ export function HealthBanner({
   );
 }
 
-function silenceOf(
-  own: MemberReport | undefined,
-  receivedMs: number,
-  nowMs: number,
-  error: Error | null,
-): Health {
+/** Members refuse the page of a removed member, so the silence of another member says nothing about that member. */
+function causeOf(report: ClusterReport, home: MemberReport | undefined, isBalanced: boolean): string {
+  if (isBalanced) return 'No report arrives through the address of this page.';
+  if (home === undefined) return 'No member has the address of this page any more.';
+  return home.id === report.reporter
+    ? `${shownNameOf(home)}, which serves this page, does not answer.`
+    : `No member answers this page, which was opened at ${shownNameOf(home)}. That member may have been removed.`;
+}
+
+function silenceOf(sentence: string, receivedMs: number, nowMs: number, error: Error | null): Health {
   const hint = error instanceof ApiError && error.hint !== null ? ` ${error.hint}` : '';
   const reason = error === null ? '' : ` The last attempt failed: ${error.message}.${hint}`;
   return {
     level: 'failure',
-    sentence:
-      own === undefined
-        ? 'No report arrives through the address of this page.'
-        : `${nameOf(own)}, which serves this page, does not answer.`,
+    sentence,
     explanation: `Everything below is from ${formatTime(receivedMs)}, ${formatSpan(nowMs - receivedMs)} ago.${reason}`,
   };
-}
-
-/** The other members may still answer. */
-function OtherConsoles({ members }: { readonly members: readonly MemberReport[] }) {
-  const others = members.filter(({ clientUrls }) => clientUrls.length > 0);
-  if (others.length === 0) return null;
-  return (
-    <p>
-      Ask another member:{' '}
-      {others.map((member) => (
-        <a key={member.id} href={`${member.clientUrls[0]}/console/`}>
-          {nameOf(member)}
-        </a>
-      ))}
-    </p>
-  );
 }
 
 const signs: Readonly<Record<Level, string>> = { ok: '✓', warning: '!', failure: '✕' };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { healthOf, remarksOn } from './health.ts';
+import { healthOf, linesOnBackup, remarksOn } from './health.ts';
 import { memberOf, reportOf, silentMember, stateOf } from './testing/reports.ts';
 
 const dayMs = 86_400_000;
@@ -42,11 +42,8 @@ test('one sentence says how the cluster is', () => {
   }
 });
 
-test('learners, new members and older releases do not count as failures', () => {
-  const others = [
-    memberOf(3, { state: null, isOlderRelease: true }),
-    silentMember(4, { name: '', isLearner: true }),
-  ];
+test('learners and new members do not count as failures', () => {
+  const others = [memberOf(3), silentMember(4, { name: '', isLearner: true })];
   assert.equal(healthOf(reportOf(memberOf(1), memberOf(2), ...others)).level, 'ok');
   const learner = silentMember(4, { isLearner: true });
   assert.match(
@@ -106,4 +103,29 @@ test('remarks name a setting that differs, and the alarm of a dead member', () =
   const [, alarm, setting] = remarksOn(report, 0);
   assert.match(alarm?.advice ?? '', /^m3 does not answer, .* blocks writes/);
   assert.equal(setting?.text, 'The option --audit-log differs (m1: set; m2: not set).');
+});
+
+test('a cluster is healthy only if its backup is, and a finding keeps the case of a name', () => {
+  const moment = { revision: 50, timeMs: 0 };
+  const backup = {
+    url: 's3://b',
+    keyId: null,
+    retentionMs: 1,
+    isWriter: true,
+    ageMs: 0,
+    problem: null,
+    oldest: moment,
+    newest: moment,
+  };
+  const reportWith = (...backups) =>
+    reportOf(...backups.map((each, at) => memberOf(at + 1, { state: stateOf({ backup: each }) })));
+  const denied = { ...backup, problem: 'denied' };
+  assert.equal(healthOf(reportWith(backup, backup, backup)).level, 'ok');
+  assert.equal(healthOf(reportWith(denied, backup, backup)).level, 'warning');
+  const { level, sentence } = healthOf(reportWith(null, backup, backup));
+  assert.deepEqual([level, sentence], ['failure', 'The cluster works, but its backup needs attention.']);
+  assert.equal(
+    linesOnBackup(reportWith(backup, denied, backup))[1]?.text,
+    'm2 cannot use the backup: denied.',
+  );
 });

@@ -7,7 +7,7 @@ import {
   settingDifferences,
   silentAlarmAdvice,
   upgradeStage,
-} from '@quorate/protocol/internal/findings';
+} from '@quorate/text/findings';
 import type { ClusterReport, MemberReport } from '../../api/cluster-report.ts';
 import type { Versions } from '../../api/versions.ts';
 import { counted, formatBytes, formatSpan } from '../../components/units.ts';
@@ -18,6 +18,7 @@ import {
   leaderOf,
   lonelyReporterOf,
   nameOf,
+  shownNameOf,
   type Quorum,
   quorumOf,
   spareOf,
@@ -54,10 +55,16 @@ export function healthOf(report: ClusterReport): Health {
     return { level: 'failure', sentence: 'The data of a member is damaged.', explanation };
   }
   if (alarms.length > 0) {
-    const explanation = 'The cluster refuses writes that need space. Reads and deletions work.';
+    const explanation =
+      'The cluster refuses writes that need space. Reads and deletions work, and so do locks and leaders while the members have a reserve.';
     return { level: 'failure', sentence: 'The cluster has no space left.', explanation };
   }
-  return workingOf(quorum, leader, members);
+  const health = workingOf(quorum, leader, members);
+  const level = worstOf([health, ...findingsOnBackup(report)].map((each) => each.level));
+  if (level === health.level) return health;
+  const sentence =
+    health.level === 'ok' ? 'The cluster works, but its backup needs attention.' : health.sentence;
+  return { ...health, level, sentence };
 }
 
 function failureOf(quorum: Quorum, isLost: boolean, lonely: string | null): Health {
@@ -79,14 +86,17 @@ function workingOf(quorum: Quorum, leader: MemberReport, members: readonly Membe
   const hung = members.filter(hasHungDisk);
   const spare = spareOf(quorum);
   const leads = isAnswering(leader)
-    ? `${nameOf(leader)} leads.`
-    : `The others still follow ${nameOf(leader)}. If it is down, writes wait until they have elected a new leader.`;
+    ? `${shownNameOf(leader)} leads.`
+    : `The others still follow ${shownNameOf(leader)}. If it is down, writes wait until they have elected a new leader.`;
   if (quorum.voters === 1) {
     const explanation = 'If it is lost, the data is lost. Three voters survive the loss of one.';
     return { level: 'warning', sentence: 'The cluster works, but has only one voter.', explanation };
   }
   if (silent.length + hung.length > 0) {
-    const names = listed([...silent.map(nameOf), ...hung.map((member) => `the disk of ${nameOf(member)}`)]);
+    const names = listed([
+      ...silent.map(shownNameOf),
+      ...hung.map((member) => `the disk of ${shownNameOf(member)}`),
+    ]);
     const answers = silent.length + hung.length === 1 ? 'does not answer' : 'do not answer';
     const explanation =
       spare === 0
@@ -119,18 +129,31 @@ export function remarksOn(report: ClusterReport, nowMs: number): readonly Remark
   );
 }
 
-/** Says what the continuous backup holds, and what is wrong with it. */
-export function linesOnBackup(report: ClusterReport): readonly BackupFinding[] {
+/** What the continuous backup holds, and what is wrong with it, in the words of `quorate doctor`. */
+export function findingsOnBackup(report: ClusterReport): readonly BackupFinding[] {
   const leader = leaderOf(report);
   const members = report.members.flatMap((member) =>
     member.state === null
       ? []
-      : { name: nameOf(member), isLeader: member === leader, backup: member.state.backup },
+      : { name: shownNameOf(member), isLeader: member === leader, backup: member.state.backup },
   );
-  return backupFindings(members).map(({ text, ...finding }) => ({
-    ...finding,
-    text: `${text.charAt(0).toUpperCase()}${text.slice(1)}.`,
-  }));
+  const text = leader?.state?.backupLoss;
+  const advice = '"quorate backup list" shows what is left. The log of the leader may have the cause.';
+  return [
+    ...backupFindings(members),
+    ...(text === undefined ? [] : [{ level: 'warning', text, advice } as const]),
+  ];
+}
+
+/** The findings as sentences. A member's name keeps its case. */
+export function linesOnBackup(report: ClusterReport): readonly BackupFinding[] {
+  return findingsOnBackup(report).map(({ text, ...finding }) => {
+    const isNamed = report.members.some((member) => text.startsWith(`${shownNameOf(member)} `));
+    return {
+      ...finding,
+      text: `${isNamed ? text.charAt(0) : text.charAt(0).toUpperCase()}${text.slice(1)}.`,
+    };
+  });
 }
 
 /** Says what an upgrade waits for, if one is under way. */
@@ -145,8 +168,8 @@ function remarksOnMember(
   lonely: string | null,
   isSingle: boolean,
 ): readonly Remark[] {
-  const { state, problem, isOlderRelease, peerUrls } = member;
-  const name = nameOf(member);
+  const { state, problem, peerUrls } = member;
+  const name = shownNameOf(member);
   const remarks: Remark[] = [];
   const add = (level: Level, text: string, advice: string): void => {
     if (level !== 'ok') remarks.push({ level, text, advice });
@@ -155,10 +178,8 @@ function remarksOnMember(
     add(
       'warning',
       `The new member at ${peerUrls.join(', ')} has not started yet.`,
-      'Start it with the command that was shown when it was added, or remove it.',
+      'An administrator finds its start command in its row below, or can remove it.',
     );
-  } else if (isOlderRelease) {
-    add('warning', `${name} runs a release without reports.`, 'Complete the upgrade to see its state here.');
   } else if (state === null && lonely !== null) {
     add(
       'failure',
@@ -185,7 +206,7 @@ function remarksOnMember(
   add(
     levelOf(used, limits.quotaUsed),
     `${name} uses ${percent(used)} of its quota.`,
-    'Delete keys and compact, or raise --quota-backend-bytes, before the cluster refuses writes.',
+    'Delete keys and compact, or raise --quota-backend-bytes, before the cluster refuses writes that need space.',
   );
   const diskUsed = diskTotalBytes === 0 ? 0 : 1 - diskFreeBytes / diskTotalBytes;
   add(
@@ -212,7 +233,7 @@ function remarksOnAll(members: readonly MemberReport[]): readonly Remark[] {
   const remarks: Remark[] = [];
   if (versions.size > 1) {
     const parties = [...versions].map(
-      ([version, group]) => `${version} on ${listed(group.map(({ member }) => nameOf(member)))}`,
+      ([version, group]) => `${version} on ${listed(group.map(({ member }) => shownNameOf(member)))}`,
     );
     remarks.push({
       level: 'warning',
@@ -221,7 +242,7 @@ function remarksOnAll(members: readonly MemberReport[]): readonly Remark[] {
     });
   }
   const configured = states.map(({ member, state }) => ({
-    name: nameOf(member),
+    name: shownNameOf(member),
     settings: state.settings ?? [],
   }));
   for (const { text, advice } of settingDifferences(configured)) {
@@ -234,7 +255,7 @@ function remarksOnAll(members: readonly MemberReport[]): readonly Remark[] {
   const exposed = states.filter(({ state }) => state.plaintextUrls.length > 0);
   if (exposed.length > 0) {
     const places = exposed.map(
-      ({ member, state }) => `${nameOf(member)} (${state.plaintextUrls.join(', ')})`,
+      ({ member, state }) => `${shownNameOf(member)} (${state.plaintextUrls.join(', ')})`,
     );
     remarks.push({
       level: 'warning',
@@ -252,6 +273,11 @@ function remarksOnAll(members: readonly MemberReport[]): readonly Remark[] {
     });
   }
   return remarks;
+}
+
+export function worstOf(levels: readonly Level[]): Level {
+  if (levels.includes('failure')) return 'failure';
+  return levels.includes('warning') ? 'warning' : 'ok';
 }
 
 export function percent(part: number): string {

@@ -13,7 +13,7 @@ import {
   type Value,
   valuesAt,
 } from './plotted-values.ts';
-import { nameOf } from './quorum.ts';
+import { shownNameOf } from './quorum.ts';
 import type { ClusterView } from './use-cluster.ts';
 
 type Plot = {
@@ -47,7 +47,7 @@ export function HistoryPlots({ view }: { readonly view: ClusterView }) {
   const [percentile, setPercentile] = useState<Percentile>('p99');
   const { report, metrics, receivedMs } = view;
   const name = (id: string): string =>
-    nameOf(report.members.find((member) => member.id === id) ?? { id, name: '' });
+    shownNameOf(report.members.find((member) => member.id === id) ?? { id, name: '' });
   const changes = metrics.leaderChanges();
   const times = useMemo(() => plottedTimes(metrics.members.values(), receivedMs), [view]);
   const lines = useMemo(
@@ -111,7 +111,7 @@ function linesOf(
 ): readonly Line[] {
   return report.members.flatMap((member) => {
     const { place = 0, samples = [] } = metrics.members.get(member.id) ?? {};
-    const line = { name: nameOf(member), place, values: valuesAt(times, samples, valueOf) };
+    const line = { name: shownNameOf(member), place, values: valuesAt(times, samples, valueOf) };
     return samples.length === 0 ? [] : line;
   });
 }

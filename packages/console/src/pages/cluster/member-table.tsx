@@ -2,6 +2,7 @@ import type { ComponentChild } from 'preact';
 import type { Api } from '../../api/api.ts';
 import type { MemberReport, MemberState } from '../../api/cluster-report.ts';
 import { may } from '../../api/rights.ts';
+import { Name } from '../../components/name.tsx';
 import { type Column, Table } from '../../components/table.tsx';
 import { formatBytes, formatCount, formatSpan } from '../../components/units.ts';
 import type { Lag } from './metrics-history.ts';
@@ -32,7 +33,7 @@ function columnsFor({ report, versions, metrics }: ClusterView): readonly Column
   const figures = (draw: (state: MemberState) => ComponentChild) => (member: MemberReport) =>
     member.state === null ? <span class="muted">–</span> : draw(member.state);
   return [
-    { title: 'Member', cell: nameOf },
+    { title: 'Member', cell: (member) => <Name text={nameOf(member)} /> },
     {
       title: 'State',
       cell: (member) => {

@@ -1,4 +1,4 @@
-import { limits } from '@quorate/protocol/internal/findings';
+import { limits } from '@quorate/text/findings';
 import type { ClusterReport, MemberState, Sample } from '../../api/cluster-report.ts';
 import { leaderOf } from './quorum.ts';
 

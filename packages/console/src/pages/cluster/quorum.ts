@@ -1,4 +1,5 @@
 import type { ClusterReport, MemberReport } from '../../api/cluster-report.ts';
+import { shownName } from '../../components/shown-name.ts';
 
 /** How many voters there are, how many of them answer, and how many must run so that writes succeed. */
 export type Quorum = { readonly voters: number; readonly answering: number; readonly needed: number };
@@ -21,12 +22,11 @@ export function spareOf({ answering, needed }: Quorum): number {
 export function lonelyReporterOf({ members, reporter }: ClusterReport): string | null {
   const silent = members.filter((member) => !member.isLearner && !isAnswering(member));
   if (silent.length < quorumOf(members).needed) return null;
-  return nameOf(members.find(({ id }) => id === reporter) ?? { name: '', id: reporter });
+  return shownNameOf(members.find(({ id }) => id === reporter) ?? { name: '', id: reporter });
 }
 
-/** Members of an earlier release make no reports, but they answered. */
-export function isAnswering({ state, isOlderRelease }: MemberReport): boolean {
-  return state !== null || isOlderRelease;
+export function isAnswering({ state }: MemberReport): boolean {
+  return state !== null;
 }
 
 /** Such a member makes reports, but acknowledges no write. */
@@ -51,7 +51,19 @@ export function latestTermOf(members: readonly MemberReport[]): number {
   return Math.max(0, ...members.map(({ state }) => state?.term ?? 0));
 }
 
-/** The name that people use. */
+/** The name that commands take. */
 export function nameOf({ name, id }: Pick<MemberReport, 'name' | 'id'>): string {
   return name || id;
+}
+
+/** The name for a sentence or a label. */
+export function shownNameOf(member: Pick<MemberReport, 'name' | 'id'>): string {
+  return shownName(nameOf(member));
+}
+
+/** The member that clients reach at `origin`, such as the one at whose address the page was opened. */
+export function memberWithOrigin({ members }: ClusterReport, origin: string): MemberReport | undefined {
+  return members.find(({ clientUrls }) =>
+    clientUrls.some((url) => URL.canParse(url) && new URL(url).origin === origin),
+  );
 }

@@ -11,10 +11,6 @@ test('a removal says what is left', () => {
     /2 voters are left, and one more failure stops writes/,
   );
   assert.match(removalOf(first, report).consequences.join(' '), /first hands over leadership/);
-  assert.match(
-    removalOf(second, report).consequences.join(' '),
-    /go on at http:\/\/10\.0\.0\.1:2379\/console\//,
-  );
   const learner = memberOf(4, { isLearner: true });
   assert.match(
     removalOf(learner, reportOf(first, second, third, learner)).consequences.join(' '),

@@ -1,6 +1,6 @@
 import type { ClusterReport, MemberReport } from '../../api/cluster-report.ts';
 import { counted } from '../../components/units.ts';
-import { isAnswering, leaderOf, nameOf, quorumOf, spareOf } from './quorum.ts';
+import { isAnswering, leaderOf, shownNameOf, quorumOf, spareOf } from './quorum.ts';
 
 /** What happens if a member is removed. */
 export type Removal = {
@@ -9,9 +9,9 @@ export type Removal = {
   readonly consequences: readonly string[];
 };
 
-export function removalOf(member: MemberReport, report: ClusterReport, isBalanced = false): Removal {
-  const { members, reporter } = report;
-  const name = nameOf(member);
+export function removalOf(member: MemberReport, report: ClusterReport): Removal {
+  const { members } = report;
+  const name = shownNameOf(member);
   const after = quorumOf(members.filter(({ id }) => id !== member.id));
   const { voters, answering, needed } = after;
   if (spareOf(quorumOf(members)) < 0) {
@@ -35,11 +35,6 @@ export function removalOf(member: MemberReport, report: ClusterReport, isBalance
   if (member.isLearner)
     consequences.push('It has no vote, so the others can lose as many members as before.');
   else consequences.push(survival(voters, spareOf(after)));
-  if (reporter === member.id && !isBalanced) {
-    const other = members.find((each) => each.id !== member.id && each.state !== null)?.clientUrls[0];
-    const where = other === undefined ? 'another member' : `${other}/console/`;
-    consequences.push(`It serves this page, which then ends: go on at ${where}.`);
-  }
   return { isHarmful: false, consequences };
 }
 

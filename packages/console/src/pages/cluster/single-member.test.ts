@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { BackupState } from '@quorate/protocol/internal/findings';
+import type { BackupState } from '@quorate/text/findings';
 import type { MemberState } from '../../api/cluster-report.ts';
 import type { Job, JobRun } from '../live/jobs/job-api.ts';
 import { remarksOn } from './health.ts';
 import { backupAnswer, jobsAnswer, singleHealthOf, spaceAnswer } from './single-member.ts';
 import { memberOf, reportOf, stateOf } from './testing/reports.ts';
 
-const moment = { revision: 1, timeMs: 0 };
+const moment = { revision: 50, timeMs: 0 };
 const working: BackupState = {
   ...{ url: 's3://b', keyId: null, retentionMs: 60_000, isWriter: true, ageMs: 0 },
   ...{ oldest: moment, newest: moment, problem: null },
@@ -30,6 +30,8 @@ test('a single member is warned about its backup only if that is missing, late o
     [{ backup: { ...working, ageMs: 600_000 } }, 'failure', '10 min behind'],
     [{ backup: { ...working, problem: 'denied' } }, 'warning', 'Failing'],
     [{ backup: { ...working, oldest: null, newest: null } }, 'warning', 'Starting'],
+    [{ revision: 51 }, 'ok', 'On schedule'],
+    [{ backupLoss: 'some moments are lost' }, 'warning', 'Earlier moments lost'],
     [{ backup: null, settings: folder('') }, 'warning', 'None'],
     [{ backup: null, settings: folder('/snapshots') }, 'ok', 'Snapshots only'],
     [{ backup: null }, 'warning', 'Not continuous'],

@@ -1,8 +1,9 @@
-import { type Level, levelOf, limits } from '@quorate/protocol/internal/findings';
+import { type Level, levelOf, limits } from '@quorate/text/findings';
 import type { ClusterReport, MemberState } from '../../api/cluster-report.ts';
+import { shownName } from '../../components/shown-name.ts';
 import { counted, formatBytes, formatSpan } from '../../components/units.ts';
 import { endOf, type Job } from '../live/jobs/job-api.ts';
-import { type Health, healthOf, linesOnBackup, percent, type Remark } from './health.ts';
+import { type Health, healthOf, linesOnBackup, percent, type Remark, worstOf } from './health.ts';
 
 /** The answer to one question of a store's owner. The level is null if there is nothing to judge. */
 export type Answer = {
@@ -44,8 +45,12 @@ export function backupAnswer(report: ClusterReport, state: MemberState, nowMs: n
   const answer = { level, details, remarks };
   if (problem !== null) return { ...answer, headline: 'Failing' };
   if (newest === null) return { ...answer, headline: 'Starting' };
+  if (state.backupLoss !== undefined) return { ...answer, headline: 'Earlier moments lost' };
   if (level !== 'ok') return { ...answer, headline: `${formatSpan(ageMs)} behind` };
-  return { ...answer, headline: ageMs === 0 ? 'Up to date' : 'On schedule' };
+  return {
+    ...answer,
+    headline: ageMs === 0 && newest.revision >= state.revision ? 'Up to date' : 'On schedule',
+  };
 }
 
 /** Only administrators get the settings, and so learn of snapshots in a `backup-dir`. */
@@ -113,10 +118,5 @@ export function jobsAnswer(jobs: readonly Job[], doubts: readonly string[]): Ans
 function failureOf({ namespace, name, latestRun }: Job): string {
   const error = typeof latestRun?.error === 'string' ? latestRun.error : 'the run did not finish';
   const shown = error.length > errorMaxLength ? `${error.slice(0, errorMaxLength)}…` : error;
-  return `${namespace}${name}: ${shown}`;
-}
-
-function worstOf(levels: readonly Level[]): Level {
-  if (levels.includes('failure')) return 'failure';
-  return levels.includes('warning') ? 'warning' : 'ok';
+  return `${shownName(namespace + name)}: ${shown}`;
 }

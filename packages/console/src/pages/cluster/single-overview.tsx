@@ -1,6 +1,7 @@
 import type { Api } from '../../api/api.ts';
 import type { MemberReport, MemberState } from '../../api/cluster-report.ts';
 import { may, readableSpans } from '../../api/rights.ts';
+import { shownName } from '../../components/shown-name.ts';
 import { formatBytes, formatSpan } from '../../components/units.ts';
 import { addressOf } from '../../navigation/location.ts';
 import { addressOfQueues, queuePrefix } from '../live/bullmq/use-queues.ts';
@@ -59,7 +60,7 @@ function hostAnswer({ host }: Api, { name, clientUrls }: MemberReport, state: Me
   const pid = state.pid ?? host?.pid;
   return {
     level: null,
-    headline: pid === undefined ? name : `Process ${pid}`,
+    headline: pid === undefined ? shownName(name) : `Process ${pid}`,
     details: [
       `Up ${formatSpan(state.uptimeMs)}, release ${state.version}, ${formatBytes(state.memoryBytes)} of memory.`,
       ...(host === null ? [] : [`Processes that share the store: ${host.processes}.`]),

@@ -1,7 +1,8 @@
 import type { Api } from '../../api/api.ts';
+import { shownName } from '../../components/shown-name.ts';
 import { counted, formatCount } from '../../components/units.ts';
 import { countFailed, queuesMax } from '../live/bullmq/bullmq-api.ts';
-import { shownName, useKnownQueues, usePaced } from '../live/bullmq/use-queues.ts';
+import { useKnownQueues, usePaced } from '../live/bullmq/use-queues.ts';
 import type { Answer } from './single-member.ts';
 
 const intervalMs = 15_000;

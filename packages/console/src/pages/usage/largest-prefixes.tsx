@@ -1,4 +1,4 @@
-import { describeUsage } from '@quorate/protocol/usage-text';
+import { describeUsage } from '@quorate/text';
 import type { Api } from '../../api/api.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import { addressOf } from '../../navigation/location.ts';

@@ -1,6 +1,9 @@
 import { numberOf } from '../../api/json-values.ts';
 import { method } from '../../api/method.ts';
-import type { Key } from '../data/store/key.ts';
+import { addressOf } from '../../navigation/location.ts';
+import { type Key, shownKey } from '../data/store/key.ts';
+
+export const addressOfPrefix = (prefix: Key): string => addressOf('usage', { prefix: shownKey(prefix) });
 
 export type RowJson = Partial<
   Record<'prefix' | 'keys' | 'live_bytes' | 'history_bytes' | 'writes', string>
@@ -13,6 +16,7 @@ type StoreJson = Partial<
 >;
 
 type UsageJson = {
+  readonly header?: { readonly revision?: string };
   readonly rows?: readonly RowJson[];
   readonly rest?: RowJson;
   readonly rest_rows?: string;
@@ -26,6 +30,9 @@ export const usage = method<{ prefix: string; separator: string; limit: number }
   'quorate/browse/usage',
 );
 export const largest = method<object, UsageJson>('quorate/browse/largest');
+export const compact = method<{ readonly revision: string; readonly physical: boolean }, object>(
+  'kv/compaction',
+);
 
 export type Row = Readonly<Record<'keys' | 'liveBytes' | 'historyBytes' | 'writes', number>> & {
   /** Empty in a sum. */
@@ -57,5 +64,31 @@ export function toStoreUsage(store: StoreJson): StoreUsage {
     clientSessions: numberOf(store.client_sessions),
     clientSessionBytes: numberOf(store.client_session_bytes),
     overheadBytes: numberOf(store.overhead_bytes),
+  };
+}
+
+type QuotaJson = Partial<Record<'prefix' | 'max_bytes' | 'max_keys' | 'bytes' | 'keys', string>> & {
+  readonly is_counting?: boolean;
+};
+
+export const listQuotas = method<object, { readonly quotas?: readonly QuotaJson[] }>('quorate/quotas/list');
+
+export type Quota = {
+  readonly prefix: Key;
+  readonly bytes: number;
+  readonly keys: number;
+  readonly maxBytes: number | null;
+  readonly maxKeys: number | null;
+  readonly isCounting: boolean;
+};
+
+export function toQuota(quota: QuotaJson): Quota {
+  return {
+    prefix: atob(quota.prefix ?? ''),
+    bytes: numberOf(quota.bytes),
+    keys: numberOf(quota.keys),
+    maxBytes: quota.max_bytes === undefined ? null : numberOf(quota.max_bytes),
+    maxKeys: quota.max_keys === undefined ? null : numberOf(quota.max_keys),
+    isCounting: quota.is_counting === true,
   };
 }

@@ -1,20 +1,20 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Api } from '../../api/api.ts';
 import { numberOf } from '../../api/json-values.ts';
+import { may } from '../../api/rights.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import { Button } from '../../components/button.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { type Column, Table } from '../../components/table.tsx';
 import { counted, formatBytes, formatCount, formatRate } from '../../components/units.ts';
-import { addressOf } from '../../navigation/location.ts';
 import { type Key, shownKey, typedKey } from '../data/store/key.ts';
 import { foldersAround } from '../data/tree/folders.ts';
 import { addressOfView } from '../data/workspace/data-address.ts';
 import { separator } from '../data/workspace/separator.ts';
 import type { PageProps } from '../page.ts';
-import { type Row, toRow, toStoreUsage, usage } from './usage-api.ts';
-
-const addressOfPrefix = (prefix: Key): string => addressOf('usage', { prefix: shownKey(prefix) });
+import { CompactDialog } from './compact-dialog.tsx';
+import { Quotas } from './quotas.tsx';
+import { addressOfPrefix, type Row, toRow, toStoreUsage, usage } from './usage-api.ts';
 
 /** What fills the store, one level at a time. A measurement reads every version, so it is repeated only on request. */
 export function UsagePage({ api, query }: PageProps) {
@@ -25,6 +25,11 @@ export function UsagePage({ api, query }: PageProps) {
   useEffect(() => {
     if (query.has('prefix')) path.current?.focus();
   }, [prefix]);
+  const measureAgain = (): void => {
+    setRound(round + 1);
+    // The button that opened the dialog goes with the measurement.
+    setTimeout(() => path.current?.focus());
+  };
   const above = foldersAround(prefix, separator()).filter((folder) => folder !== prefix);
   return (
     <div class="usage">
@@ -37,14 +42,17 @@ export function UsagePage({ api, query }: PageProps) {
           ))}
           <strong>{shownKey(prefix) || 'All keys'}</strong>
         </nav>
+        <a href={addressOfView({ kind: 'prefix', prefix, isOpened: true })}>Show the keys</a>
         <Button onClick={() => setRound(round + 1)}>Measure again</Button>
       </div>
-      <Measurement key={`${round} ${prefix}`} api={api} prefix={prefix} />
+      <Measurement key={`${round} ${prefix}`} api={api} prefix={prefix} onCompacted={measureAgain} />
     </div>
   );
 }
 
-function Measurement({ api, prefix }: { readonly api: Api; readonly prefix: Key }) {
+type MeasurementProps = { readonly api: Api; readonly prefix: Key; readonly onCompacted: () => void };
+
+function Measurement({ api, prefix, onCompacted }: MeasurementProps) {
   const request = { prefix: btoa(prefix), separator: btoa(separator()), limit: 30 };
   const { value, error } = usePolled((signal) => api.call(usage, request, signal), null);
   if (error !== null) return <Notice title="Cannot measure the usage" error={error} />;
@@ -97,6 +105,31 @@ function Measurement({ api, prefix }: { readonly api: Api; readonly prefix: Key 
         keyOf={(row) => row.name}
         empty="No keys"
       />
+      <Quotas api={api} prefix={prefix} />
+      {total.historyBytes > 0 && (
+        <History api={api} revision={numberOf(value.header?.revision)} onDone={onCompacted} />
+      )}
+    </>
+  );
+}
+
+function History(props: { readonly api: Api; readonly revision: number; readonly onDone: () => void }) {
+  const [isAsking, setAsking] = useState(false);
+  return (
+    <>
+      <h2>Why a deletion frees no space at once</h2>
+      <p>
+        Deleted keys and earlier values stay as history, for undo and for watches that resume. History counts
+        toward the quota until a compaction removes it. By default, the members compact by themselves: what is
+        old, and more when the quota is nearly used. If a deletion is the latest change, a compaction leaves
+        the names of its keys until the next write.
+      </p>
+      {may.administer() ? (
+        <Button onClick={() => setAsking(true)}>Compact the history…</Button>
+      ) : (
+        <p>An administrator can compact it now.</p>
+      )}
+      {isAsking && <CompactDialog {...props} onClose={() => setAsking(false)} />}
     </>
   );
 }

@@ -1,14 +1,15 @@
-import { type Permission, spanOf } from '../../api/permissions.ts';
+import type { Permission } from '../../api/permissions.ts';
+import { Name } from '../../components/name.tsx';
+import { shownName } from '../../components/shown-name.ts';
 import { Table } from '../../components/table.tsx';
-import { parseKey, shownKey } from '../data/store/key.ts';
-import { prefixOf, prefixRange, wireRange } from '../data/store/key-range.ts';
+import { parseKey } from '../data/store/key.ts';
+import { prefixRange, wireRange } from '../data/store/key-range.ts';
 import { ChangeButton } from './change-button.tsx';
+import { accessNames, describePermission, describeRole, holdersOf } from './descriptions.ts';
 import type { SectionProps } from './section-props.ts';
-import { type Role, roleAdd, roleDelete, roleGrant, roleRevoke } from './users-api.ts';
+import { type Role, roleAdd, roleDelete, roleGrant, roleRevoke, widened } from './users-api.ts';
 
 type RoleProps = SectionProps & { readonly role: Role };
-
-const accessNames = { READ: 'read', WRITE: 'write', READWRITE: 'read and write' } as const;
 
 export function RolesSection(props: SectionProps) {
   const { directory, change } = props;
@@ -18,6 +19,7 @@ export function RolesSection(props: SectionProps) {
         <h2>Roles</h2>
         <div>
           <ChangeButton
+            section={props}
             label="Add a role"
             title="Add a role"
             action="Add"
@@ -33,7 +35,7 @@ export function RolesSection(props: SectionProps) {
       <Table
         caption="Roles"
         columns={[
-          { title: 'Role', cell: ({ name }) => name },
+          { title: 'Role', cell: ({ name }) => <Name text={name} /> },
           {
             title: 'Permits',
             cell: (role) => (role.name === 'root' ? 'everything' : <Permissions {...props} role={role} />),
@@ -48,17 +50,20 @@ export function RolesSection(props: SectionProps) {
   );
 }
 
-function Permissions({ change, role: { name, permissions } }: RoleProps) {
+function Permissions({ role: { name, permissions }, ...section }: RoleProps) {
+  const { change } = section;
   if (permissions.length === 0) return <span class="muted">nothing</span>;
   return permissions.map((permission) => {
     const { key = '', range_end = '' } = permission;
-    const text = describe(permission);
+    const text = describePermission(permission);
     return (
       <div key={`${key} ${range_end}`} class="granted">
         <span>{text}</span>
         <ChangeButton
+          section={section}
+          describe={(state) => describeRole(state, name)}
           label="Revoke"
-          title={`Take a permission from ${name}?`}
+          title={`Take a permission from ${shownName(name)}?`}
           action="Revoke"
           isDangerous
           onSubmit={async () => change(roleRevoke, { role: name, key, range_end })}
@@ -70,15 +75,20 @@ function Permissions({ change, role: { name, permissions } }: RoleProps) {
   });
 }
 
-function Actions({ directory, change, role: { name } }: RoleProps) {
-  const holders = directory.users.filter(({ roles }) => roles.includes(name)).map((user) => user.name);
+function Actions({ role: { name }, ...section }: RoleProps) {
+  const { directory, change } = section;
+  const holders = holdersOf(directory, name);
   return (
     <div class="user-actions">
       <ChangeButton
+        section={section}
+        describe={(state) => describeRole(state, name)}
         label="Grant a permission"
-        title={`Grant a permission to ${name}`}
+        title={`Grant a permission to ${shownName(name)}`}
         action="Grant"
-        onSubmit={async (field) => change(roleGrant, { name, perm: permissionOf(field) })}
+        onSubmit={async (field, now) =>
+          change(roleGrant, { name, perm: widened(permissionOf(field), name, now) })
+        }
       >
         <label>
           Access
@@ -102,19 +112,18 @@ function Actions({ directory, change, role: { name } }: RoleProps) {
           Prefix or key
           <input name="key" autocomplete="off" spellcheck={false} placeholder="config/" />
         </label>
+        <p class="muted">The role keeps what it permits now. To permit less, revoke a permission first.</p>
       </ChangeButton>
       <ChangeButton
+        section={section}
+        describe={(state) => describeRole(state, name)}
         label="Delete"
-        title={`Delete the role ${name}?`}
+        title={`Delete the role ${shownName(name)}?`}
         action="Delete"
         isDangerous
         onSubmit={async () => change(roleDelete, { role: name })}
       >
-        <p>
-          {holders.length === 0
-            ? 'No listed user has it.'
-            : `These users lose it at once: ${holders.join(', ')}.`}
-        </p>
+        <p>{holders === '' ? 'No listed user has it.' : `These users lose it at once: ${holders}.`}</p>
       </ChangeButton>
     </div>
   );
@@ -126,13 +135,4 @@ function permissionOf(field: (name: string) => string): Permission {
   if ((key === '') !== (field('extent') === 'all'))
     throw new Error('Give a prefix or a key, or else choose all keys and leave it empty.');
   return { permType, ...(field('extent') === 'key' ? { key: btoa(key) } : wireRange(prefixRange(key))) };
-}
-
-function describe(permission: Permission): string {
-  const access = accessNames[permission.permType ?? 'READ'];
-  const { start, end } = spanOf(permission);
-  const prefix = prefixOf({ start, end });
-  if (end === `${start}\0`) return `${access} the key ${shownKey(start)}`;
-  if (prefix !== null) return `${access} ${prefix === '' ? 'all keys' : `the prefix ${shownKey(prefix)}`}`;
-  return `${access} the keys from ${shownKey(start)}${end === null ? '' : ` to before ${shownKey(end)}`}`;
 }

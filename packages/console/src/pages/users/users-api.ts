@@ -35,7 +35,7 @@ const roleList = method<object, { readonly roles?: readonly string[] }>('auth/ro
 /** Each one takes a request. */
 export const listedMax = 200;
 
-export async function readDirectory(api: Api, signal: AbortSignal): Promise<Directory> {
+export async function readDirectory(api: Api, signal?: AbortSignal): Promise<Directory> {
   const { users = [] } = await api.call(userList, {}, signal);
   const { roles = [] } = await api.call(roleList, {}, signal);
   const { enabled = false } = await api.call(authStatus, {}, signal);
@@ -53,4 +53,15 @@ export async function readDirectory(api: Api, signal: AbortSignal): Promise<Dire
     roles: await Promise.all(roles.slice(0, listedMax).map(readRole)),
     isCut: Math.max(users.length, roles.length) > listedMax,
   };
+}
+
+/** A grant replaces the role's permission on the same keys, so it must include the access that the role has there. */
+export function widened(wanted: Permission, role: string, { roles }: Directory): Permission {
+  const held = roles
+    .find(({ name }) => name === role)
+    ?.permissions.find(
+      ({ key, range_end = '' }) => key === wanted.key && range_end === (wanted.range_end ?? ''),
+    );
+  const isSame = held === undefined || (held.permType ?? 'READ') === wanted.permType;
+  return isSame ? wanted : { ...wanted, permType: 'READWRITE' };
 }

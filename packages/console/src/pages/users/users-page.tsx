@@ -1,5 +1,5 @@
-import { useState } from 'preact/hooks';
-import { may, relearnRights } from '../../api/rights.ts';
+import { useRef, useState } from 'preact/hooks';
+import { authRevision, may, relearnRights } from '../../api/rights.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import { CommandBlock } from '../../components/command-block.tsx';
 import { Notice } from '../../components/notice.tsx';
@@ -16,16 +16,16 @@ export function UsersPage(props: PageProps) {
 }
 
 function UsersAndRoles({ api }: PageProps) {
-  const [changes, setChanges] = useState(0);
-  // Not repeated, because the audit log has a line for each of these reads.
-  const { value: directory, error } = usePolled(async (signal) => readDirectory(api, signal), null, [
-    changes,
-  ]);
+  // Read only after a change, because the audit log has a line for each of these reads.
+  const { value, error } = usePolled(async (signal) => readDirectory(api, signal), null, [authRevision()]);
+  const [isAsking, setAsking] = useState(false);
+  const shown = useRef(value);
+  if (!isAsking) shown.current = value;
+  const directory = shown.current;
   const change: SectionProps['change'] = async (method, request) => {
-    await api.call(method, request);
-    setChanges((count) => count + 1);
-    relearnRights();
+    await api.call(method, request).finally(relearnRights);
   };
+  const section = { change, setAsking, read: async () => readDirectory(api) };
   return (
     <div class="users">
       <Notice title="Cannot read the users and roles" error={error} />
@@ -43,9 +43,9 @@ function UsersAndRoles({ api }: PageProps) {
       )}
       {directory !== null && (
         <>
-          <UsersSection directory={directory} change={change} />
+          <UsersSection directory={directory} {...section} />
           <CommandBlock command="quorate user list" />
-          <RolesSection directory={directory} change={change} />
+          <RolesSection directory={directory} {...section} />
           <CommandBlock command="quorate role list" />
         </>
       )}

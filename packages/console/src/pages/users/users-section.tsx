@@ -1,5 +1,8 @@
+import { Name } from '../../components/name.tsx';
+import { shownName } from '../../components/shown-name.ts';
 import { Table } from '../../components/table.tsx';
 import { ChangeButton } from './change-button.tsx';
+import { describeRole, describeUser } from './descriptions.ts';
 import type { SectionProps } from './section-props.ts';
 import { type User, userAdd, userChangePassword, userDelete, userGrant, userRevoke } from './users-api.ts';
 
@@ -13,6 +16,7 @@ export function UsersSection(props: SectionProps) {
         <h2>Users</h2>
         <div>
           <ChangeButton
+            section={props}
             label="Add a user"
             title="Add a user"
             action="Add"
@@ -29,7 +33,7 @@ export function UsersSection(props: SectionProps) {
       <Table
         caption="Users"
         columns={[
-          { title: 'User', cell: ({ name }) => name },
+          { title: 'User', cell: ({ name }) => <Name text={name} /> },
           { title: 'Roles', cell: (user) => <Roles {...props} user={user} /> },
           { title: 'Actions', cell: (user) => <Actions {...props} user={user} /> },
         ]}
@@ -41,27 +45,33 @@ export function UsersSection(props: SectionProps) {
   );
 }
 
-function Roles({ directory, change, user: { name, roles } }: UserProps) {
+function Roles({ user: { name, roles }, ...section }: UserProps) {
+  const { directory, change } = section;
   if (roles.length === 0) return <span class="muted">none</span>;
   return roles.map((role) => (
     <div key={role} class="granted">
-      <span>{role}</span>
+      <Name text={role} />
       {!(directory.isEnabled && name === 'root' && role === 'root') && (
         <ChangeButton
+          section={section}
+          describe={(state) => describeUser(state, name)}
           label="Revoke"
-          title={`Take the role ${role} from ${name}?`}
+          title={`Take the role ${shownName(role)} from ${shownName(name)}?`}
           action="Revoke"
           isDangerous
           onSubmit={async () => change(userRevoke, { name, role })}
         >
-          <p>{name} loses at once what only this role permits.</p>
+          <p>
+            <Name text={name} /> loses at once what only this role permits.
+          </p>
         </ChangeButton>
       )}
     </div>
   ));
 }
 
-function Actions({ directory, change, user: { name, roles } }: UserProps) {
+function Actions({ user: { name, roles }, ...section }: UserProps) {
+  const { directory, change } = section;
   // The role root can be granted without having been added.
   const known = new Set([...directory.roles.map((role) => role.name), 'root']);
   const others = [...known].filter((role) => !roles.includes(role));
@@ -69,8 +79,10 @@ function Actions({ directory, change, user: { name, roles } }: UserProps) {
     <div class="user-actions">
       {others.length > 0 && (
         <ChangeButton
+          section={section}
+          describe={(state, field) => `${describeUser(state, name)} ${describeRole(state, field('role'))}`}
           label="Grant a role"
-          title={`Grant a role to ${name}`}
+          title={`Grant a role to ${shownName(name)}`}
           action="Grant"
           onSubmit={async (field) => change(userGrant, { user: name, role: field('role') })}
         >
@@ -80,7 +92,7 @@ function Actions({ directory, change, user: { name, roles } }: UserProps) {
               <option value="">Choose one</option>
               {others.map((role) => (
                 <option key={role} value={role}>
-                  {role}
+                  {shownName(role)}
                 </option>
               ))}
             </select>
@@ -89,23 +101,31 @@ function Actions({ directory, change, user: { name, roles } }: UserProps) {
         </ChangeButton>
       )}
       <ChangeButton
+        section={section}
+        describe={(state) => describeUser(state, name)}
         label="Set password"
-        title={`Set the password of ${name}`}
+        title={`Set the password of ${shownName(name)}`}
         action="Set password"
         onSubmit={async (field) => change(userChangePassword, { name, password: passwordOf(field) })}
       >
-        <p>The logins of {name} end, and programs with the old password are locked out.</p>
+        <p>
+          The logins of <Name text={name} /> end, and programs with the old password are locked out.
+        </p>
         <PasswordFields />
       </ChangeButton>
       {!(directory.isEnabled && name === 'root') && (
         <ChangeButton
+          section={section}
+          describe={(state) => describeUser(state, name)}
           label="Delete"
-          title={`Delete the user ${name}?`}
+          title={`Delete the user ${shownName(name)}?`}
           action="Delete"
           isDangerous
           onSubmit={async () => change(userDelete, { name })}
         >
-          <p>Whoever logs in as {name} is locked out at once. No key is deleted.</p>
+          <p>
+            Whoever logs in as <Name text={name} /> is locked out at once. No key is deleted.
+          </p>
         </ChangeButton>
       )}
     </div>

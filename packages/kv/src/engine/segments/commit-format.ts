@@ -6,7 +6,7 @@ export const headBytes = 24;
 /** A table row has the item's length, and then a record's position or the length of a metadata entry's name. */
 export const recordRowBytes = 12;
 export const nameRowBytes = 8;
-const itemHeadBytes = 8;
+export const itemHeadBytes = 8;
 const noBytes = new Uint8Array(0);
 
 /** The key of an item: the position of a record, or the name of a metadata entry. */
@@ -124,6 +124,11 @@ export function forEachRow(
     offset += length;
     row = next;
   }
+}
+
+/** The size of the value in an item of this length, as its unchecked head gives it. */
+export function valueBytesIn(itemHead: Uint8Array, length: number): number {
+  return length - itemHeadBytes - uint32At(itemHead, 4);
 }
 
 /** Returns header and value as views of `bytes`. Null if the checksum is wrong, also for another key's item. */

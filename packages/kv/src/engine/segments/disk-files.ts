@@ -2,7 +2,7 @@ import { closeSync, fdatasync, fstatSync, openSync, readdirSync, readSync, write
 import { rename, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { openFile } from '@quorate/protocol/internal';
+import { openFile } from '@quorate/protocol/runtime';
 import { canSyncDirectories, type FileOwner, freeBytes, openNewFile } from '../engine-directory.ts';
 import type { EngineFile, EngineFiles } from './engine-files.ts';
 

@@ -1,8 +1,17 @@
 import { DiskIndexFile } from '../disk-index-file.ts';
-import type { Engine, EngineBatch, EngineView, Fact, PositionedRecord, StoredRecord } from '../engine.ts';
+import type {
+  Engine,
+  EngineBatch,
+  EngineView,
+  Fact,
+  PositionedRecord,
+  PreloadOptions,
+  StoredRecord,
+} from '../engine.ts';
 import { ensureDirectory, type FileOwner } from '../engine-directory.ts';
 import { diskFull, EngineError } from '../engine-error.ts';
 import type { IndexFile } from '../index-file.ts';
+import { Preloader } from '../preloader.ts';
 import { readAheadMinDataBytes, readAheadMinRecords, ReadThread } from '../read-thread.ts';
 import { decodeItem } from './commit-format.ts';
 import { DiskFiles } from './disk-files.ts';
@@ -40,6 +49,7 @@ export class SegmentEngine implements Engine {
   readonly #cleaner: SegmentCleaner;
   readonly #segmentMinBytes: number;
   readonly #readThread: ReadThread<SegmentReadRequest>;
+  readonly #preloader = new Preloader((warning) => this.#warn(warning));
   #warn = (warning: Error): void => process.emitWarning(warning);
   /** The bytes that cleaning must still move to keep up with the commits. */
   #owedBytes = 0;
@@ -111,6 +121,12 @@ export class SegmentEngine implements Engine {
     );
   }
 
+  valueBytes(position: number): number | null {
+    const location = this.#index.records.get(position);
+    if (location === null) return null;
+    return segmentOf(this.#log.segments, location).valueBytesAt(position, location.offset, location.length);
+  }
+
   readFrom(position: number, maxRecords: number): readonly PositionedRecord[] {
     return [...readRecords(this.#log.segments, this.#index.records.from(position).take(maxRecords))];
   }
@@ -131,6 +147,21 @@ export class SegmentEngine implements Engine {
     if (reading === null) return null;
     const segments = this.#holdSegments('reads');
     return reading.finally(() => this.#release(segments, 'reads'));
+  }
+
+  preload(options: PreloadOptions): Promise<number> {
+    return this.#preloader.run(options, () =>
+      Array.from(this.#log.segments.values(), ({ id, length }) => ({
+        bytes: length,
+        // Hold the segments for one read only, so that a cleaned one is deleted soon.
+        withDescriptor: async (read) => {
+          const descriptor = this.#log.segments.get(id)?.file.descriptor;
+          if (descriptor === undefined) return 0;
+          const segments = this.#holdSegments('reads');
+          return read(descriptor).finally(() => this.#release(segments, 'reads'));
+        },
+      })),
+    );
   }
 
   openView(): EngineView {
@@ -186,9 +217,11 @@ export class SegmentEngine implements Engine {
   }
 
   async #close(): Promise<void> {
+    const lastPreload = this.#preloader.stop();
     try {
       await this.#log.sync();
     } finally {
+      await lastPreload;
       await this.#readThread.end();
       this.#log.closeFiles();
       this.indexFile?.close();

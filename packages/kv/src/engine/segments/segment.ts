@@ -6,13 +6,17 @@ import {
   decodeCommit,
   decodeItem,
   headBytes,
+  itemHeadBytes,
   type ItemKey,
   tableLengthIn,
+  valueBytesIn,
 } from './commit-format.ts';
 import type { EngineFile, EngineFiles } from './engine-files.ts';
 
 /** Recovery reads this much at a time: enough for the table of a large commit, or for many small commits. */
 const scanBytes = 8 * 1024;
+/** Reading an item of up to this size takes hardly longer than reading its head. */
+const checkedItemMaxBytes = 4096;
 
 export function segmentName(id: number): string {
   return `${String(id).padStart(10, '0')}.segment`;
@@ -97,6 +101,18 @@ export class Segment {
       decodeItem(key, this.bytesAt(offset, length), 0, length) ??
       this.reportDamage(offset)
     );
+  }
+
+  /**
+   * The size of an item's value. An item's checksum covers the value, so a small item is read whole. Of a large one
+   * only the head is read, unless that is implausible. Throws an EngineError.
+   */
+  valueBytesAt(key: ItemKey, offset: number, length: number): number {
+    if (length > checkedItemMaxBytes) {
+      const bytes = valueBytesIn(this.bytesAt(offset, itemHeadBytes), length);
+      if (bytes >= 0 && bytes < length - itemHeadBytes) return bytes;
+    }
+    return this.itemAt(key, offset, length).value.length;
   }
 
   reportDamage(offset: number): never {

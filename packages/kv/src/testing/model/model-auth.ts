@@ -189,6 +189,7 @@ const rootCommands: ReadonlySet<string> = new Set([
   'compaction',
   'alarm',
   'authChange',
+  'quotaChange',
   'raiseVersion',
   'switchNilext',
   'markTimes',
@@ -242,6 +243,7 @@ function needsOf(body: CommandBody, keysOf: (lease: bigint) => readonly string[]
     case 'advanceSessionClock':
     case 'raiseVersion':
     case 'switchNilext':
+    case 'quotaChange':
     case 'startTerm':
     case 'reportStale':
     case 'markTimes':

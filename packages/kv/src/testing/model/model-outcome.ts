@@ -41,6 +41,7 @@ function toModelReply(response: CommandResponse): ModelReply {
     case 'advanceSessionClock':
     case 'raiseVersion':
     case 'switchNilext':
+    case 'quotaChange':
     case 'startTerm':
     case 'reportStale':
     case 'markTimes':

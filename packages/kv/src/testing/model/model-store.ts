@@ -5,6 +5,7 @@ import {
   AlarmType,
   type Author,
   PutRequest,
+  type Quota,
   type RangeRequest,
   type ResponseHeader,
   type SessionStamp,
@@ -16,15 +17,17 @@ import type { CommandBody } from '../../commands/command.ts';
 import { StoreError, type StoreErrorCode } from '../../store-error.ts';
 import { ModelAuth } from './model-auth.ts';
 import type { ModelOutcome, ModelReply } from './model-outcome.ts';
+import { ModelQuotas } from './model-quotas.ts';
+import { type ReserveHalves, reserveOf } from './model-reserve.ts';
 import { ModelSessions } from './model-sessions.ts';
 import { execute } from './store-execution.ts';
-import type { KeyRecord, StoreOperation, StoreResult } from './store-operation.ts';
+import type { KeyRecord, StoreResult } from './store-operation.ts';
 import { type StoreRequest, text, toStoreOperation } from './store-protocol.ts';
 import { emptyStore, stateAt, type StoreState, withRecords } from './store-state.ts';
 import { changesKeyTwice } from './transaction-rules.ts';
 
 /**
- * The semantics of the whole state machine in the simplest form: keys, leases, alarms, members and the validation of
+ * The semantics of the whole state machine in the simplest form: keys, leases, alarms, quotas, members and the validation of
  * requests.
  */
 export class ModelStore {
@@ -44,7 +47,23 @@ export class ModelStore {
   /** Set during writes that are already durable, and so must not be refused for lack of space. */
   #isAcknowledged = false;
   #dateMs: number | undefined;
-  #keepsEmptied = false;
+  #version = 1;
+  readonly #quotas: ModelQuotas;
+
+  /** See `StoreOptions.countStepKeys`. */
+  constructor(countStepKeys?: number) {
+    this.#quotas = new ModelQuotas(countStepKeys);
+  }
+
+  get quotas(): Quota[] {
+    return this.#quotas.list(this.#state.records);
+  }
+
+  /** How much of the reserve a valid command may use. Null if it takes no space. */
+  reserveOf(body: CommandBody): ReserveHalves | null {
+    const halves = reserveOf(this.#state.records, body);
+    return halves === null || this.#version >= 7 ? halves : 0;
+  }
 
   get revision(): number {
     return this.#state.revision;
@@ -96,6 +115,7 @@ export class ModelStore {
     switch (body.$case) {
       case 'put':
         checkPut(body.put);
+        this.#checkSpace(body);
         return this.#executeKeys(body);
       case 'deleteRange':
         checkKey(body.deleteRange.key);
@@ -111,6 +131,8 @@ export class ModelStore {
       }
       case 'leaseGrant': {
         const { ID, TTL } = body.leaseGrant;
+        if (TTL > 9e9) throw new StoreError('lease-ttl-too-large');
+        this.#checkSpace(body);
         this.#grant(ID, TTL);
         if (body.leaseGrant.forKeys === true) this.#setEndTime(ID, TTL * 1000, true);
         return { $case: 'leaseGrant', leaseGrant: { header: this.#header(), ID, TTL, error: '' } };
@@ -146,8 +168,10 @@ export class ModelStore {
         if (body.authChange.change !== undefined) this.auth.change(body.authChange.change);
         return { $case: 'authChange' };
       case 'raiseVersion':
-        this.#keepsEmptied ||= body.raiseVersion.version >= 5;
+        this.#version = Math.max(this.#version, body.raiseVersion.version);
         return { $case: 'raiseVersion' };
+      case 'quotaChange':
+        return { $case: 'quotaChange', existed: this.#quotas.change(this.#state.records, body.quotaChange) };
       case 'switchNilext':
       case 'startTerm':
       case 'reportStale':
@@ -211,9 +235,10 @@ export class ModelStore {
   #executeKeys(request: StoreRequest): StoreResult {
     const operation = toStoreOperation(request);
     if (operation.type === 'transaction' && changesKeyTwice(operation)) throw new StoreError('duplicate-key');
-    if (this.#hasNoSpace() && puts(operation)) throw new StoreError('no-space');
+    if (request.$case === 'txn') this.#checkSpace(request);
     const { state, result, granted = [] } = execute(this.#state, operation, (lease) => this.#exists(lease));
     if (result.type === 'refused') throw new StoreError(result.code);
+    if (request.$case !== 'range') this.#checkQuotas(request);
     const hadKeys = new Set(this.#state.records.map(({ lease }) => lease));
     this.#state = state;
     for (const [id, ttlSeconds] of granted) {
@@ -228,7 +253,7 @@ export class ModelStore {
     }
     // If thousands of leases lose their keys at once, the store leaves them to the leader. No test history has so many.
     for (const [id, { isShared }] of this.wallClockEnds) {
-      const leavesWithKeys = !isShared || (this.#keepsEmptied && hadKeys.has(id));
+      const leavesWithKeys = !isShared || (this.#version >= 5 && hadKeys.has(id));
       if (leavesWithKeys && this.keysOf(id).length === 0) this.#empty(id);
     }
     return result;
@@ -236,9 +261,10 @@ export class ModelStore {
 
   #putWithTtl(put: PutRequest, ttl: number): ModelReply {
     if (ttl > 9e9) throw new StoreError('lease-ttl-too-large');
-    if (this.#hasNoSpace()) throw new StoreError('no-space');
+    this.#checkSpace({ $case: 'putWithTtl', putWithTtl: { put, ttl } });
     const hasKey = recordsAt(this.#state, this.revision).some(({ key }) => key === text(put.key));
     if ((put.ignoreValue || put.ignoreLease) && !hasKey) throw new StoreError('key-not-found');
+    this.#checkQuotas({ $case: 'put', put });
     this.#grant(put.lease, ttl);
     this.#setEndTime(put.lease, ttl * 1000, false);
     return { $case: 'putWithTtl', put: this.#executeKeys({ $case: 'put', put }), lease: put.lease, ttl };
@@ -263,8 +289,13 @@ export class ModelStore {
     return cleared;
   }
 
-  #hasNoSpace(): boolean {
-    return !this.#isAcknowledged && [...this.#alarms].some((one) => one.startsWith(`${AlarmType.NOSPACE} `));
+  #checkSpace(body: CommandBody): void {
+    const isFull = [...this.#alarms].some((one) => one.startsWith(`${AlarmType.NOSPACE} `));
+    if (isFull && !this.#isAcknowledged && this.reserveOf(body) === 0) throw new StoreError('no-space');
+  }
+
+  #checkQuotas(body: CommandBody): void {
+    if (this.#quotas.refuses(this.#state, body)) throw new StoreError('quota-exceeded');
   }
 
   #header(): ResponseHeader {
@@ -272,8 +303,6 @@ export class ModelStore {
   }
 
   #grant(id: bigint, ttlSeconds: number): void {
-    if (ttlSeconds > 9e9) throw new StoreError('lease-ttl-too-large');
-    if (this.#hasNoSpace()) throw new StoreError('no-space');
     if (this.#exists(id)) throw new StoreError('lease-exists');
     this.emptied.delete(id);
     this.leases.set(id, { ttlSeconds, remainingMs: ttlSeconds * 1000 });
@@ -299,7 +328,7 @@ export class ModelStore {
       this.leases.get(id),
       this.wallClockEnds.get(id),
     ];
-    if (this.#keepsEmptied) this.emptied.set(id, { ttlSeconds, endDateMs });
+    if (this.#version >= 5) this.emptied.set(id, { ttlSeconds, endDateMs });
     this.#revoke(id);
   }
 
@@ -343,12 +372,6 @@ export function outcomeOf<Reply>(work: () => Reply): Reply | StoreErrorCode {
 
 function recordsAt(state: StoreState, revision: number): readonly KeyRecord[] {
   return stateAt(state, revision)?.records ?? [];
-}
-
-function puts(operation: StoreOperation): boolean {
-  return operation.type === 'transaction'
-    ? [...operation.success, ...operation.failure].some(puts)
-    : operation.type === 'put' || operation.type === 'increment';
 }
 
 function checkKey(key: Uint8Array): void {

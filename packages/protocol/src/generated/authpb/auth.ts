@@ -35,7 +35,6 @@ export const UserAddOptions: MessageCodec<UserAddOptions> = {
       noPassword: base.noPassword ?? false,
     };
   },
-  fromPartial: (base) => UserAddOptions.create(base),
 };
 
 export type User = {
@@ -88,7 +87,6 @@ export const User: MessageCodec<User> = {
       options: ifPresent(base.options, UserAddOptions.create),
     };
   },
-  fromPartial: (base) => User.create(base),
 };
 
 export const Permission_Type = {
@@ -148,7 +146,6 @@ export const Permission: MessageCodec<Permission> = {
       rangeEnd: base.rangeEnd ?? noBytes,
     };
   },
-  fromPartial: (base) => Permission.create(base),
 };
 
 export type Role = {
@@ -188,5 +185,4 @@ export const Role: MessageCodec<Role> = {
       keyPermission: base.keyPermission?.map(Permission.create) ?? [],
     };
   },
-  fromPartial: (base) => Role.create(base),
 };

@@ -2,7 +2,6 @@
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
 import { type MessageCodec, ifPresent, noBytes } from '../../wire/message-codec.ts';
-import { definitionOf } from '../../deprecated.ts';
 import { ResponseHeader } from './header.ts';
 import { Permission, UserAddOptions } from '../authpb/auth.ts';
 
@@ -31,7 +30,6 @@ export const AuthEnableRequest: MessageCodec<AuthEnableRequest> = {
     return {
     };
   },
-  fromPartial: (base) => AuthEnableRequest.create(base),
 };
 
 export type AuthEnableResponse = {
@@ -65,7 +63,6 @@ export const AuthEnableResponse: MessageCodec<AuthEnableResponse> = {
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => AuthEnableResponse.create(base),
 };
 
 export type AuthDisableRequest = {
@@ -93,7 +90,6 @@ export const AuthDisableRequest: MessageCodec<AuthDisableRequest> = {
     return {
     };
   },
-  fromPartial: (base) => AuthDisableRequest.create(base),
 };
 
 export type AuthDisableResponse = {
@@ -127,7 +123,6 @@ export const AuthDisableResponse: MessageCodec<AuthDisableResponse> = {
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => AuthDisableResponse.create(base),
 };
 
 export type AuthStatusRequest = {
@@ -155,7 +150,6 @@ export const AuthStatusRequest: MessageCodec<AuthStatusRequest> = {
     return {
     };
   },
-  fromPartial: (base) => AuthStatusRequest.create(base),
 };
 
 export type AuthStatusResponse = {
@@ -202,7 +196,6 @@ export const AuthStatusResponse: MessageCodec<AuthStatusResponse> = {
       authRevision: base.authRevision ?? 0,
     };
   },
-  fromPartial: (base) => AuthStatusResponse.create(base),
 };
 
 export type AuthenticateRequest = {
@@ -242,7 +235,6 @@ export const AuthenticateRequest: MessageCodec<AuthenticateRequest> = {
       password: base.password ?? '',
     };
   },
-  fromPartial: (base) => AuthenticateRequest.create(base),
 };
 
 export type AuthenticateResponse = {
@@ -283,7 +275,6 @@ export const AuthenticateResponse: MessageCodec<AuthenticateResponse> = {
       token: base.token ?? '',
     };
   },
-  fromPartial: (base) => AuthenticateResponse.create(base),
 };
 
 export type AuthUserAddRequest = {
@@ -336,7 +327,6 @@ export const AuthUserAddRequest: MessageCodec<AuthUserAddRequest> = {
       hashedPassword: base.hashedPassword ?? '',
     };
   },
-  fromPartial: (base) => AuthUserAddRequest.create(base),
 };
 
 export type AuthUserAddResponse = {
@@ -370,7 +360,6 @@ export const AuthUserAddResponse: MessageCodec<AuthUserAddResponse> = {
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => AuthUserAddResponse.create(base),
 };
 
 export type AuthUserGetRequest = {
@@ -404,7 +393,6 @@ export const AuthUserGetRequest: MessageCodec<AuthUserGetRequest> = {
       name: base.name ?? '',
     };
   },
-  fromPartial: (base) => AuthUserGetRequest.create(base),
 };
 
 export type AuthUserGetResponse = {
@@ -444,7 +432,6 @@ export const AuthUserGetResponse: MessageCodec<AuthUserGetResponse> = {
       roles: base.roles?.slice() ?? [],
     };
   },
-  fromPartial: (base) => AuthUserGetResponse.create(base),
 };
 
 export type AuthUserListRequest = {
@@ -472,7 +459,6 @@ export const AuthUserListRequest: MessageCodec<AuthUserListRequest> = {
     return {
     };
   },
-  fromPartial: (base) => AuthUserListRequest.create(base),
 };
 
 export type AuthUserListResponse = {
@@ -512,7 +498,6 @@ export const AuthUserListResponse: MessageCodec<AuthUserListResponse> = {
       users: base.users?.slice() ?? [],
     };
   },
-  fromPartial: (base) => AuthUserListResponse.create(base),
 };
 
 export type AuthUserDeleteRequest = {
@@ -546,7 +531,6 @@ export const AuthUserDeleteRequest: MessageCodec<AuthUserDeleteRequest> = {
       name: base.name ?? '',
     };
   },
-  fromPartial: (base) => AuthUserDeleteRequest.create(base),
 };
 
 export type AuthUserDeleteResponse = {
@@ -580,7 +564,6 @@ export const AuthUserDeleteResponse: MessageCodec<AuthUserDeleteResponse> = {
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => AuthUserDeleteResponse.create(base),
 };
 
 export type AuthUserChangePasswordRequest = {
@@ -627,7 +610,6 @@ export const AuthUserChangePasswordRequest: MessageCodec<AuthUserChangePasswordR
       hashedPassword: base.hashedPassword ?? '',
     };
   },
-  fromPartial: (base) => AuthUserChangePasswordRequest.create(base),
 };
 
 export type AuthUserChangePasswordResponse = {
@@ -661,7 +643,6 @@ export const AuthUserChangePasswordResponse: MessageCodec<AuthUserChangePassword
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => AuthUserChangePasswordResponse.create(base),
 };
 
 export type AuthUserGrantRoleRequest = {
@@ -701,7 +682,6 @@ export const AuthUserGrantRoleRequest: MessageCodec<AuthUserGrantRoleRequest> = 
       role: base.role ?? '',
     };
   },
-  fromPartial: (base) => AuthUserGrantRoleRequest.create(base),
 };
 
 export type AuthUserGrantRoleResponse = {
@@ -735,7 +715,6 @@ export const AuthUserGrantRoleResponse: MessageCodec<AuthUserGrantRoleResponse> 
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => AuthUserGrantRoleResponse.create(base),
 };
 
 export type AuthUserRevokeRoleRequest = {
@@ -775,7 +754,6 @@ export const AuthUserRevokeRoleRequest: MessageCodec<AuthUserRevokeRoleRequest> 
       role: base.role ?? '',
     };
   },
-  fromPartial: (base) => AuthUserRevokeRoleRequest.create(base),
 };
 
 export type AuthUserRevokeRoleResponse = {
@@ -809,7 +787,6 @@ export const AuthUserRevokeRoleResponse: MessageCodec<AuthUserRevokeRoleResponse
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => AuthUserRevokeRoleResponse.create(base),
 };
 
 export type AuthRoleAddRequest = {
@@ -843,7 +820,6 @@ export const AuthRoleAddRequest: MessageCodec<AuthRoleAddRequest> = {
       name: base.name ?? '',
     };
   },
-  fromPartial: (base) => AuthRoleAddRequest.create(base),
 };
 
 export type AuthRoleAddResponse = {
@@ -877,7 +853,6 @@ export const AuthRoleAddResponse: MessageCodec<AuthRoleAddResponse> = {
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => AuthRoleAddResponse.create(base),
 };
 
 export type AuthRoleGetRequest = {
@@ -911,7 +886,6 @@ export const AuthRoleGetRequest: MessageCodec<AuthRoleGetRequest> = {
       role: base.role ?? '',
     };
   },
-  fromPartial: (base) => AuthRoleGetRequest.create(base),
 };
 
 export type AuthRoleGetResponse = {
@@ -951,7 +925,6 @@ export const AuthRoleGetResponse: MessageCodec<AuthRoleGetResponse> = {
       perm: base.perm?.map(Permission.create) ?? [],
     };
   },
-  fromPartial: (base) => AuthRoleGetResponse.create(base),
 };
 
 export type AuthRoleListRequest = {
@@ -979,7 +952,6 @@ export const AuthRoleListRequest: MessageCodec<AuthRoleListRequest> = {
     return {
     };
   },
-  fromPartial: (base) => AuthRoleListRequest.create(base),
 };
 
 export type AuthRoleListResponse = {
@@ -1019,7 +991,6 @@ export const AuthRoleListResponse: MessageCodec<AuthRoleListResponse> = {
       roles: base.roles?.slice() ?? [],
     };
   },
-  fromPartial: (base) => AuthRoleListResponse.create(base),
 };
 
 export type AuthRoleDeleteRequest = {
@@ -1053,7 +1024,6 @@ export const AuthRoleDeleteRequest: MessageCodec<AuthRoleDeleteRequest> = {
       role: base.role ?? '',
     };
   },
-  fromPartial: (base) => AuthRoleDeleteRequest.create(base),
 };
 
 export type AuthRoleDeleteResponse = {
@@ -1087,7 +1057,6 @@ export const AuthRoleDeleteResponse: MessageCodec<AuthRoleDeleteResponse> = {
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => AuthRoleDeleteResponse.create(base),
 };
 
 export type AuthRoleGrantPermissionRequest = {
@@ -1127,7 +1096,6 @@ export const AuthRoleGrantPermissionRequest: MessageCodec<AuthRoleGrantPermissio
       perm: ifPresent(base.perm, Permission.create),
     };
   },
-  fromPartial: (base) => AuthRoleGrantPermissionRequest.create(base),
 };
 
 export type AuthRoleGrantPermissionResponse = {
@@ -1161,7 +1129,6 @@ export const AuthRoleGrantPermissionResponse: MessageCodec<AuthRoleGrantPermissi
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => AuthRoleGrantPermissionResponse.create(base),
 };
 
 export type AuthRoleRevokePermissionRequest = {
@@ -1207,7 +1174,6 @@ export const AuthRoleRevokePermissionRequest: MessageCodec<AuthRoleRevokePermiss
       rangeEnd: base.rangeEnd ?? noBytes,
     };
   },
-  fromPartial: (base) => AuthRoleRevokePermissionRequest.create(base),
 };
 
 export type AuthRoleRevokePermissionResponse = {
@@ -1241,7 +1207,6 @@ export const AuthRoleRevokePermissionResponse: MessageCodec<AuthRoleRevokePermis
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => AuthRoleRevokePermissionResponse.create(base),
 };
 
 export const authService = {
@@ -1369,8 +1334,3 @@ export const authService = {
     },
   },
 };
-
-/** @deprecated Use `authService`. */
-export const AuthDefinition = /* @__PURE__ */ definitionOf(authService);
-/** @deprecated Use `typeof authService`. */
-export type AuthDefinition = typeof AuthDefinition;

@@ -2,7 +2,6 @@
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
 import { type MessageCodec, ifPresent } from '../../wire/message-codec.ts';
-import { definitionOf } from '../../deprecated.ts';
 import { ResponseHeader } from './header.ts';
 
 export type Member = {
@@ -63,7 +62,6 @@ export const Member: MessageCodec<Member> = {
       isLearner: base.isLearner ?? false,
     };
   },
-  fromPartial: (base) => Member.create(base),
 };
 
 export type MemberAddRequest = {
@@ -103,7 +101,6 @@ export const MemberAddRequest: MessageCodec<MemberAddRequest> = {
       isLearner: base.isLearner ?? false,
     };
   },
-  fromPartial: (base) => MemberAddRequest.create(base),
 };
 
 export type MemberAddResponse = {
@@ -150,7 +147,6 @@ export const MemberAddResponse: MessageCodec<MemberAddResponse> = {
       members: base.members?.map(Member.create) ?? [],
     };
   },
-  fromPartial: (base) => MemberAddResponse.create(base),
 };
 
 export type MemberRemoveRequest = {
@@ -184,7 +180,6 @@ export const MemberRemoveRequest: MessageCodec<MemberRemoveRequest> = {
       ID: ifPresent(base.ID, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => MemberRemoveRequest.create(base),
 };
 
 export type MemberRemoveResponse = {
@@ -224,7 +219,6 @@ export const MemberRemoveResponse: MessageCodec<MemberRemoveResponse> = {
       members: base.members?.map(Member.create) ?? [],
     };
   },
-  fromPartial: (base) => MemberRemoveResponse.create(base),
 };
 
 export type MemberUpdateRequest = {
@@ -264,7 +258,6 @@ export const MemberUpdateRequest: MessageCodec<MemberUpdateRequest> = {
       peerURLs: base.peerURLs?.slice() ?? [],
     };
   },
-  fromPartial: (base) => MemberUpdateRequest.create(base),
 };
 
 export type MemberUpdateResponse = {
@@ -304,7 +297,6 @@ export const MemberUpdateResponse: MessageCodec<MemberUpdateResponse> = {
       members: base.members?.map(Member.create) ?? [],
     };
   },
-  fromPartial: (base) => MemberUpdateResponse.create(base),
 };
 
 export type MemberListRequest = {
@@ -339,7 +331,6 @@ export const MemberListRequest: MessageCodec<MemberListRequest> = {
       linearizable: base.linearizable ?? false,
     };
   },
-  fromPartial: (base) => MemberListRequest.create(base),
 };
 
 export type MemberListResponse = {
@@ -379,7 +370,6 @@ export const MemberListResponse: MessageCodec<MemberListResponse> = {
       members: base.members?.map(Member.create) ?? [],
     };
   },
-  fromPartial: (base) => MemberListResponse.create(base),
 };
 
 export type MemberPromoteRequest = {
@@ -413,7 +403,6 @@ export const MemberPromoteRequest: MessageCodec<MemberPromoteRequest> = {
       ID: ifPresent(base.ID, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => MemberPromoteRequest.create(base),
 };
 
 export type MemberPromoteResponse = {
@@ -453,7 +442,6 @@ export const MemberPromoteResponse: MessageCodec<MemberPromoteResponse> = {
       members: base.members?.map(Member.create) ?? [],
     };
   },
-  fromPartial: (base) => MemberPromoteResponse.create(base),
 };
 
 export const clusterService = {
@@ -497,8 +485,3 @@ export const clusterService = {
     },
   },
 };
-
-/** @deprecated Use `clusterService`. */
-export const ClusterDefinition = /* @__PURE__ */ definitionOf(clusterService);
-/** @deprecated Use `typeof clusterService`. */
-export type ClusterDefinition = typeof ClusterDefinition;

@@ -12,7 +12,7 @@ export type ResponseHeader = {
   /** The member's Raft term when the request was executed. */
   raftTerm: number;
   /**
-   * Quorate's own, from cluster version 5 on, and only for calls with the metadata `quorate-history`. It is the random id of the
+   * Quorate's own, and only for calls with the metadata `quorate-history`. It is the random id of the
    * bootstrap, restore or recovery with which the member's history began.
    */
   historyId?: bigint | undefined;
@@ -65,5 +65,4 @@ export const ResponseHeader: MessageCodec<ResponseHeader> = {
       ...(base.historyId !== undefined && { historyId: ifPresent(base.historyId, BigInt) }),
     };
   },
-  fromPartial: (base) => ResponseHeader.create(base),
 };

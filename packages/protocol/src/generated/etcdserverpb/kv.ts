@@ -2,7 +2,6 @@
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
 import { type MessageCodec, createCase, ifPresent, noBytes } from '../../wire/message-codec.ts';
-import { definitionOf } from '../../deprecated.ts';
 import { ResponseHeader } from './header.ts';
 import { KeyValue } from '../mvccpb/kv.ts';
 
@@ -146,7 +145,6 @@ export const RangeRequest: MessageCodec<RangeRequest> = {
       maxCreateRevision: base.maxCreateRevision ?? 0,
     };
   },
-  fromPartial: (base) => RangeRequest.create(base),
 };
 
 export type RangeResponse = {
@@ -201,7 +199,6 @@ export const RangeResponse: MessageCodec<RangeResponse> = {
       count: base.count ?? 0,
     };
   },
-  fromPartial: (base) => RangeResponse.create(base),
 };
 
 export type RangeStreamResponse = {
@@ -236,7 +233,6 @@ export const RangeStreamResponse: MessageCodec<RangeStreamResponse> = {
       rangeResponse: ifPresent(base.rangeResponse, RangeResponse.create),
     };
   },
-  fromPartial: (base) => RangeStreamResponse.create(base),
 };
 
 export type PutRequest = {
@@ -303,7 +299,6 @@ export const PutRequest: MessageCodec<PutRequest> = {
       ignoreLease: base.ignoreLease ?? false,
     };
   },
-  fromPartial: (base) => PutRequest.create(base),
 };
 
 export type PutResponse = {
@@ -343,7 +338,6 @@ export const PutResponse: MessageCodec<PutResponse> = {
       prevKv: ifPresent(base.prevKv, KeyValue.create),
     };
   },
-  fromPartial: (base) => PutResponse.create(base),
 };
 
 export type DeleteRangeRequest = {
@@ -391,7 +385,6 @@ export const DeleteRangeRequest: MessageCodec<DeleteRangeRequest> = {
       prevKv: base.prevKv ?? false,
     };
   },
-  fromPartial: (base) => DeleteRangeRequest.create(base),
 };
 
 export type DeleteRangeResponse = {
@@ -437,7 +430,6 @@ export const DeleteRangeResponse: MessageCodec<DeleteRangeResponse> = {
       prevKvs: base.prevKvs?.map(KeyValue.create) ?? [],
     };
   },
-  fromPartial: (base) => DeleteRangeResponse.create(base),
 };
 
 /** One operation of a transaction. */
@@ -447,7 +439,7 @@ export type RequestOp = {
     | { $case: 'requestPut'; requestPut: PutRequest }
     | { $case: 'requestDeleteRange'; requestDeleteRange: DeleteRangeRequest }
     | { $case: 'requestTxn'; requestTxn: TxnRequest }
-    /** Quorate's own, from cluster version 3 on. Servers without them answer "key not found", and change nothing. */
+    /** Quorate's own. Servers without them answer "key not found", and change nothing. */
     | { $case: 'requestIncrement'; requestIncrement: IncrementRequest }
     /** Its result is a `response_put`. */
     | { $case: 'requestPutWithTtl'; requestPutWithTtl: PutWithTtlRequest }
@@ -515,7 +507,6 @@ export const RequestOp: MessageCodec<RequestOp> = {
       request: createCase(base.request, { requestRange: RangeRequest.create, requestPut: PutRequest.create, requestDeleteRange: DeleteRangeRequest.create, requestTxn: TxnRequest.create, requestIncrement: IncrementRequest.create, requestPutWithTtl: PutWithTtlRequest.create }),
     };
   },
-  fromPartial: (base) => RequestOp.create(base),
 };
 
 /**
@@ -586,7 +577,6 @@ export const IncrementRequest: MessageCodec<IncrementRequest> = {
       lease: ifPresent(base.lease, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => IncrementRequest.create(base),
 };
 
 export type IncrementResponse = {
@@ -627,7 +617,6 @@ export const IncrementResponse: MessageCodec<IncrementResponse> = {
       lease: ifPresent(base.lease, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => IncrementResponse.create(base),
 };
 
 /** Grants a lease, and puts a key with it. */
@@ -639,7 +628,7 @@ export type PutWithTtlRequest = {
   /** The id of the lease. The server sets it. */
   lease: bigint;
   prevKv: boolean;
-  /** As in a PutRequest: the key must exist, and keeps its value. Needs cluster version 5. */
+  /** As in a PutRequest: the key must exist, and keeps its value. */
   ignoreValue?: boolean | undefined;
 };
 
@@ -695,7 +684,6 @@ export const PutWithTtlRequest: MessageCodec<PutWithTtlRequest> = {
       ignoreValue: base.ignoreValue ?? undefined,
     };
   },
-  fromPartial: (base) => PutWithTtlRequest.create(base),
 };
 
 /** Its result, of the same kind. */
@@ -764,7 +752,6 @@ export const ResponseOp: MessageCodec<ResponseOp> = {
       response: createCase(base.response, { responseRange: RangeResponse.create, responsePut: PutResponse.create, responseDeleteRange: DeleteRangeResponse.create, responseTxn: TxnResponse.create, responseIncrement: IncrementResponse.create }),
     };
   },
-  fromPartial: (base) => ResponseOp.create(base),
 };
 
 /** The key's property stands on the left, the given one on the right. */
@@ -900,7 +887,6 @@ export const Compare: MessageCodec<Compare> = {
       count: base.count ?? undefined,
     };
   },
-  fromPartial: (base) => Compare.create(base),
 };
 
 export type TxnRequest = {
@@ -908,8 +894,13 @@ export type TxnRequest = {
   compare: Compare[];
   success: RequestOp[];
   failure: RequestOp[];
-  /** Quorate's own. It has no meaning in a nested transaction. Needs cluster version 5. */
+  /** Quorate's own. It has no meaning in a nested transaction. */
   turn?: Turn | undefined;
+  /**
+   * Quorate's own: the transaction may use half (1) or all (2 or more) of the reserve above a member's or a prefix's quota.
+   * It is ignored in a nested transaction, and below cluster version 7.
+   */
+  reserveLevel?: number | undefined;
 };
 
 export const TxnRequest: MessageCodec<TxnRequest> = {
@@ -918,12 +909,13 @@ export const TxnRequest: MessageCodec<TxnRequest> = {
     for (const each of message.success) RequestOp.encode(each, writer.uint32(18).fork()).join();
     for (const each of message.failure) RequestOp.encode(each, writer.uint32(26).fork()).join();
     if (message.turn !== undefined) Turn.encode(message.turn, writer.uint32(8002).fork()).join();
+    if (message.reserveLevel !== undefined) writer.uint32(8008).uint32(message.reserveLevel);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: TxnRequest = { compare: [], success: [], failure: [], turn: undefined };
+    const message: TxnRequest = { compare: [], success: [], failure: [], turn: undefined, reserveLevel: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -939,6 +931,9 @@ export const TxnRequest: MessageCodec<TxnRequest> = {
         case 8002:
           message.turn = Turn.decode(reader, reader.uint32());
           break;
+        case 8008:
+          message.reserveLevel = reader.uint32();
+          break;
         default:
           reader.skip(tag);
       }
@@ -952,9 +947,9 @@ export const TxnRequest: MessageCodec<TxnRequest> = {
       success: base.success?.map(RequestOp.create) ?? [],
       failure: base.failure?.map(RequestOp.create) ?? [],
       turn: ifPresent(base.turn, Turn.create),
+      reserveLevel: base.reserveLevel ?? undefined,
     };
   },
-  fromPartial: (base) => TxnRequest.create(base),
 };
 
 /**
@@ -973,7 +968,7 @@ export type Turn = {
   yields: boolean;
   /**
    * If a transaction in the queue succeeds, the client's next one enters the queue with this id, the same keys and the same
-   * `hold_ms`. That one also leaves when the client session is closed. The field is ignored below cluster version 6.
+   * `hold_ms`. That one also leaves when the client session is closed.
    */
   nextId?: number | undefined;
 };
@@ -1020,7 +1015,6 @@ export const Turn: MessageCodec<Turn> = {
       nextId: base.nextId ?? undefined,
     };
   },
-  fromPartial: (base) => Turn.create(base),
 };
 
 export type TxnResponse = {
@@ -1068,7 +1062,6 @@ export const TxnResponse: MessageCodec<TxnResponse> = {
       responses: base.responses?.map(ResponseOp.create) ?? [],
     };
   },
-  fromPartial: (base) => TxnResponse.create(base),
 };
 
 export type CompactionRequest = {
@@ -1110,7 +1103,6 @@ export const CompactionRequest: MessageCodec<CompactionRequest> = {
       physical: base.physical ?? false,
     };
   },
-  fromPartial: (base) => CompactionRequest.create(base),
 };
 
 export type CompactionResponse = {
@@ -1144,7 +1136,6 @@ export const CompactionResponse: MessageCodec<CompactionResponse> = {
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => CompactionResponse.create(base),
 };
 
 export const kvService = {
@@ -1199,8 +1190,3 @@ export const kvService = {
     },
   },
 };
-
-/** @deprecated Use `kvService`. */
-export const KVDefinition = /* @__PURE__ */ definitionOf(kvService);
-/** @deprecated Use `typeof kvService`. */
-export type KVDefinition = typeof KVDefinition;

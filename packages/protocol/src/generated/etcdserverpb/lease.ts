@@ -2,7 +2,6 @@
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
 import { type MessageCodec, ifPresent } from '../../wire/message-codec.ts';
-import { definitionOf } from '../../deprecated.ts';
 import { ResponseHeader } from './header.ts';
 
 /** A TTL (time to live) is in seconds everywhere. */
@@ -11,8 +10,8 @@ export type LeaseGrantRequest = {
   /** The client's choice; 0 lets the server choose. */
   ID: bigint;
   /**
-   * Quorate's own, ignored before cluster version 4. The lease is only a time to live that keys share: it counts the time in
-   * which the cluster is stopped, and after its first minute it may be unlisted when it has no keys. At version 4 it then ends.
+   * Quorate's own. The lease is only a time to live that keys share: it counts the time in
+   * which the cluster is stopped, and after its first minute it may be unlisted when it has no keys.
    * With an ID from 0x6c6f630000000000 to 0x6c6f63ffffffffff it is the lease of a lock or another owner that counts downtime.
    */
   forKeys?: boolean | undefined;
@@ -55,7 +54,6 @@ export const LeaseGrantRequest: MessageCodec<LeaseGrantRequest> = {
       forKeys: base.forKeys ?? undefined,
     };
   },
-  fromPartial: (base) => LeaseGrantRequest.create(base),
 };
 
 export type LeaseGrantResponse = {
@@ -108,7 +106,6 @@ export const LeaseGrantResponse: MessageCodec<LeaseGrantResponse> = {
       error: base.error ?? '',
     };
   },
-  fromPartial: (base) => LeaseGrantResponse.create(base),
 };
 
 export type LeaseRevokeRequest = {
@@ -142,7 +139,6 @@ export const LeaseRevokeRequest: MessageCodec<LeaseRevokeRequest> = {
       ID: ifPresent(base.ID, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => LeaseRevokeRequest.create(base),
 };
 
 export type LeaseRevokeResponse = {
@@ -176,7 +172,6 @@ export const LeaseRevokeResponse: MessageCodec<LeaseRevokeResponse> = {
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => LeaseRevokeResponse.create(base),
 };
 
 /** How much of a lease was left at some moment, so that a new leader need not start it anew. */
@@ -217,7 +212,6 @@ export const LeaseCheckpoint: MessageCodec<LeaseCheckpoint> = {
       remainingTTL: base.remainingTTL ?? 0,
     };
   },
-  fromPartial: (base) => LeaseCheckpoint.create(base),
 };
 
 export type LeaseCheckpointRequest = {
@@ -251,7 +245,6 @@ export const LeaseCheckpointRequest: MessageCodec<LeaseCheckpointRequest> = {
       checkpoints: base.checkpoints?.map(LeaseCheckpoint.create) ?? [],
     };
   },
-  fromPartial: (base) => LeaseCheckpointRequest.create(base),
 };
 
 export type LeaseCheckpointResponse = {
@@ -285,7 +278,6 @@ export const LeaseCheckpointResponse: MessageCodec<LeaseCheckpointResponse> = {
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => LeaseCheckpointResponse.create(base),
 };
 
 export type LeaseKeepAliveRequest = {
@@ -319,7 +311,6 @@ export const LeaseKeepAliveRequest: MessageCodec<LeaseKeepAliveRequest> = {
       ID: ifPresent(base.ID, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => LeaseKeepAliveRequest.create(base),
 };
 
 export type LeaseKeepAliveResponse = {
@@ -366,7 +357,6 @@ export const LeaseKeepAliveResponse: MessageCodec<LeaseKeepAliveResponse> = {
       TTL: base.TTL ?? 0,
     };
   },
-  fromPartial: (base) => LeaseKeepAliveResponse.create(base),
 };
 
 export type LeaseTimeToLiveRequest = {
@@ -407,7 +397,6 @@ export const LeaseTimeToLiveRequest: MessageCodec<LeaseTimeToLiveRequest> = {
       keys: base.keys ?? false,
     };
   },
-  fromPartial: (base) => LeaseTimeToLiveRequest.create(base),
 };
 
 export type LeaseTimeToLiveResponse = {
@@ -419,7 +408,7 @@ export type LeaseTimeToLiveResponse = {
   keys: Uint8Array[];
   /**
    * Quorate's own. True if the lease is only the time to live of keys: it came with a put, or was granted `for_keys`. Absent
-   * for other leases, for the reserved IDs of locks, for those from before cluster version 4, and in the answers of release 0.3.0.
+   * for other leases, for the reserved IDs of locks, and for those from before cluster version 4.
    */
   forKeys?: boolean | undefined;
 };
@@ -476,7 +465,6 @@ export const LeaseTimeToLiveResponse: MessageCodec<LeaseTimeToLiveResponse> = {
       forKeys: base.forKeys ?? undefined,
     };
   },
-  fromPartial: (base) => LeaseTimeToLiveResponse.create(base),
 };
 
 export type LeaseLeasesRequest = {
@@ -504,7 +492,6 @@ export const LeaseLeasesRequest: MessageCodec<LeaseLeasesRequest> = {
     return {
     };
   },
-  fromPartial: (base) => LeaseLeasesRequest.create(base),
 };
 
 export type LeaseStatus = {
@@ -538,7 +525,6 @@ export const LeaseStatus: MessageCodec<LeaseStatus> = {
       ID: ifPresent(base.ID, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => LeaseStatus.create(base),
 };
 
 export type LeaseLeasesResponse = {
@@ -578,7 +564,6 @@ export const LeaseLeasesResponse: MessageCodec<LeaseLeasesResponse> = {
       leases: base.leases?.map(LeaseStatus.create) ?? [],
     };
   },
-  fromPartial: (base) => LeaseLeasesResponse.create(base),
 };
 
 export const leaseService = {
@@ -622,8 +607,3 @@ export const leaseService = {
     },
   },
 };
-
-/** @deprecated Use `leaseService`. */
-export const LeaseDefinition = /* @__PURE__ */ definitionOf(leaseService);
-/** @deprecated Use `typeof leaseService`. */
-export type LeaseDefinition = typeof LeaseDefinition;

@@ -2,7 +2,6 @@
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
 import { type MessageCodec, ifPresent, noBytes } from '../../wire/message-codec.ts';
-import { definitionOf } from '../../deprecated.ts';
 import { ResponseHeader } from './header.ts';
 
 export const AlarmType = {
@@ -78,7 +77,6 @@ export const AlarmRequest: MessageCodec<AlarmRequest> = {
       alarm: base.alarm ?? 0,
     };
   },
-  fromPartial: (base) => AlarmRequest.create(base),
 };
 
 export type AlarmMember = {
@@ -118,7 +116,6 @@ export const AlarmMember: MessageCodec<AlarmMember> = {
       alarm: base.alarm ?? 0,
     };
   },
-  fromPartial: (base) => AlarmMember.create(base),
 };
 
 export type AlarmResponse = {
@@ -158,7 +155,6 @@ export const AlarmResponse: MessageCodec<AlarmResponse> = {
       alarms: base.alarms?.map(AlarmMember.create) ?? [],
     };
   },
-  fromPartial: (base) => AlarmResponse.create(base),
 };
 
 export type StatusRequest = {
@@ -186,7 +182,6 @@ export const StatusRequest: MessageCodec<StatusRequest> = {
     return {
     };
   },
-  fromPartial: (base) => StatusRequest.create(base),
 };
 
 export type StatusResponse = {
@@ -298,7 +293,6 @@ export const StatusResponse: MessageCodec<StatusResponse> = {
       downgradeInfo: ifPresent(base.downgradeInfo, DowngradeInfo.create),
     };
   },
-  fromPartial: (base) => StatusResponse.create(base),
 };
 
 export type DowngradeInfo = {
@@ -338,7 +332,6 @@ export const DowngradeInfo: MessageCodec<DowngradeInfo> = {
       targetVersion: base.targetVersion ?? '',
     };
   },
-  fromPartial: (base) => DowngradeInfo.create(base),
 };
 
 export type DefragmentRequest = {
@@ -366,7 +359,6 @@ export const DefragmentRequest: MessageCodec<DefragmentRequest> = {
     return {
     };
   },
-  fromPartial: (base) => DefragmentRequest.create(base),
 };
 
 export type DefragmentResponse = {
@@ -400,7 +392,6 @@ export const DefragmentResponse: MessageCodec<DefragmentResponse> = {
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => DefragmentResponse.create(base),
 };
 
 export type HashRequest = {
@@ -428,7 +419,6 @@ export const HashRequest: MessageCodec<HashRequest> = {
     return {
     };
   },
-  fromPartial: (base) => HashRequest.create(base),
 };
 
 export type HashResponse = {
@@ -468,7 +458,6 @@ export const HashResponse: MessageCodec<HashResponse> = {
       hash: base.hash ?? 0,
     };
   },
-  fromPartial: (base) => HashResponse.create(base),
 };
 
 export type HashKVRequest = {
@@ -503,7 +492,6 @@ export const HashKVRequest: MessageCodec<HashKVRequest> = {
       revision: base.revision ?? 0,
     };
   },
-  fromPartial: (base) => HashKVRequest.create(base),
 };
 
 export type HashKVResponse = {
@@ -557,7 +545,6 @@ export const HashKVResponse: MessageCodec<HashKVResponse> = {
       hashRevision: base.hashRevision ?? 0,
     };
   },
-  fromPartial: (base) => HashKVResponse.create(base),
 };
 
 export type SnapshotRequest = {
@@ -585,7 +572,6 @@ export const SnapshotRequest: MessageCodec<SnapshotRequest> = {
     return {
     };
   },
-  fromPartial: (base) => SnapshotRequest.create(base),
 };
 
 export type SnapshotResponse = {
@@ -638,7 +624,6 @@ export const SnapshotResponse: MessageCodec<SnapshotResponse> = {
       version: base.version ?? '',
     };
   },
-  fromPartial: (base) => SnapshotResponse.create(base),
 };
 
 export type MoveLeaderRequest = {
@@ -672,7 +657,6 @@ export const MoveLeaderRequest: MessageCodec<MoveLeaderRequest> = {
       targetID: ifPresent(base.targetID, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => MoveLeaderRequest.create(base),
 };
 
 export type MoveLeaderResponse = {
@@ -706,7 +690,6 @@ export const MoveLeaderResponse: MessageCodec<MoveLeaderResponse> = {
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => MoveLeaderResponse.create(base),
 };
 
 export const DowngradeRequest_DowngradeAction = {
@@ -758,7 +741,6 @@ export const DowngradeRequest: MessageCodec<DowngradeRequest> = {
       version: base.version ?? '',
     };
   },
-  fromPartial: (base) => DowngradeRequest.create(base),
 };
 
 export type DowngradeResponse = {
@@ -798,7 +780,6 @@ export const DowngradeResponse: MessageCodec<DowngradeResponse> = {
       version: base.version ?? '',
     };
   },
-  fromPartial: (base) => DowngradeResponse.create(base),
 };
 
 export const maintenanceService = {
@@ -866,8 +847,3 @@ export const maintenanceService = {
     },
   },
 };
-
-/** @deprecated Use `maintenanceService`. */
-export const MaintenanceDefinition = /* @__PURE__ */ definitionOf(maintenanceService);
-/** @deprecated Use `typeof maintenanceService`. */
-export type MaintenanceDefinition = typeof MaintenanceDefinition;

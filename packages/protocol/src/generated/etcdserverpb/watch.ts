@@ -2,7 +2,6 @@
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
 import { type MessageCodec, createCase, ifPresent, noBytes } from '../../wire/message-codec.ts';
-import { definitionOf } from '../../deprecated.ts';
 import { ResponseHeader } from './header.ts';
 import { Event } from '../mvccpb/kv.ts';
 
@@ -57,7 +56,6 @@ export const WatchRequest: MessageCodec<WatchRequest> = {
       requestUnion: createCase(base.requestUnion, { createRequest: WatchCreateRequest.create, cancelRequest: WatchCancelRequest.create, progressRequest: WatchProgressRequest.create }),
     };
   },
-  fromPartial: (base) => WatchRequest.create(base),
 };
 
 export const WatchCreateRequest_FilterType = {
@@ -156,7 +154,6 @@ export const WatchCreateRequest: MessageCodec<WatchCreateRequest> = {
       fragment: base.fragment ?? false,
     };
   },
-  fromPartial: (base) => WatchCreateRequest.create(base),
 };
 
 export type WatchCancelRequest = {
@@ -190,7 +187,6 @@ export const WatchCancelRequest: MessageCodec<WatchCancelRequest> = {
       watchId: ifPresent(base.watchId, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => WatchCancelRequest.create(base),
 };
 
 /** Asks for the stream's progress now. */
@@ -219,7 +215,6 @@ export const WatchProgressRequest: MessageCodec<WatchProgressRequest> = {
     return {
     };
   },
-  fromPartial: (base) => WatchProgressRequest.create(base),
 };
 
 export type WatchResponse = {
@@ -299,7 +294,6 @@ export const WatchResponse: MessageCodec<WatchResponse> = {
       events: base.events?.map(Event.create) ?? [],
     };
   },
-  fromPartial: (base) => WatchResponse.create(base),
 };
 
 export const watchService = {
@@ -315,8 +309,3 @@ export const watchService = {
     },
   },
 };
-
-/** @deprecated Use `watchService`. */
-export const WatchDefinition = /* @__PURE__ */ definitionOf(watchService);
-/** @deprecated Use `typeof watchService`. */
-export type WatchDefinition = typeof WatchDefinition;

@@ -69,7 +69,6 @@ export const KeyValue: MessageCodec<KeyValue> = {
       lease: ifPresent(base.lease, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => KeyValue.create(base),
 };
 
 export const Event_EventType = {
@@ -128,5 +127,4 @@ export const Event: MessageCodec<Event> = {
       prevKv: ifPresent(base.prevKv, KeyValue.create),
     };
   },
-  fromPartial: (base) => Event.create(base),
 };

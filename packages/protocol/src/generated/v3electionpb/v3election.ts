@@ -2,7 +2,6 @@
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
 import { type MessageCodec, ifPresent, noBytes } from '../../wire/message-codec.ts';
-import { definitionOf } from '../../deprecated.ts';
 import { ResponseHeader } from '../etcdserverpb/header.ts';
 import { KeyValue } from '../mvccpb/kv.ts';
 
@@ -50,7 +49,6 @@ export const CampaignRequest: MessageCodec<CampaignRequest> = {
       value: base.value ?? noBytes,
     };
   },
-  fromPartial: (base) => CampaignRequest.create(base),
 };
 
 export type CampaignResponse = {
@@ -90,7 +88,6 @@ export const CampaignResponse: MessageCodec<CampaignResponse> = {
       leader: ifPresent(base.leader, LeaderKey.create),
     };
   },
-  fromPartial: (base) => CampaignResponse.create(base),
 };
 
 /** The proof of leadership. */
@@ -145,7 +142,6 @@ export const LeaderKey: MessageCodec<LeaderKey> = {
       lease: ifPresent(base.lease, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => LeaderKey.create(base),
 };
 
 export type LeaderRequest = {
@@ -179,7 +175,6 @@ export const LeaderRequest: MessageCodec<LeaderRequest> = {
       name: base.name ?? noBytes,
     };
   },
-  fromPartial: (base) => LeaderRequest.create(base),
 };
 
 export type LeaderResponse = {
@@ -220,7 +215,6 @@ export const LeaderResponse: MessageCodec<LeaderResponse> = {
       kv: ifPresent(base.kv, KeyValue.create),
     };
   },
-  fromPartial: (base) => LeaderResponse.create(base),
 };
 
 export type ResignRequest = {
@@ -254,7 +248,6 @@ export const ResignRequest: MessageCodec<ResignRequest> = {
       leader: ifPresent(base.leader, LeaderKey.create),
     };
   },
-  fromPartial: (base) => ResignRequest.create(base),
 };
 
 export type ResignResponse = {
@@ -288,7 +281,6 @@ export const ResignResponse: MessageCodec<ResignResponse> = {
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => ResignResponse.create(base),
 };
 
 export type ProclaimRequest = {
@@ -328,7 +320,6 @@ export const ProclaimRequest: MessageCodec<ProclaimRequest> = {
       value: base.value ?? noBytes,
     };
   },
-  fromPartial: (base) => ProclaimRequest.create(base),
 };
 
 export type ProclaimResponse = {
@@ -362,7 +353,6 @@ export const ProclaimResponse: MessageCodec<ProclaimResponse> = {
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => ProclaimResponse.create(base),
 };
 
 export const electionService = {
@@ -409,8 +399,3 @@ export const electionService = {
     },
   },
 };
-
-/** @deprecated Use `electionService`. */
-export const ElectionDefinition = /* @__PURE__ */ definitionOf(electionService);
-/** @deprecated Use `typeof electionService`. */
-export type ElectionDefinition = typeof ElectionDefinition;

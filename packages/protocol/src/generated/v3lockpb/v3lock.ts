@@ -2,7 +2,6 @@
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
 import { type MessageCodec, ifPresent, noBytes } from '../../wire/message-codec.ts';
-import { definitionOf } from '../../deprecated.ts';
 import { ResponseHeader } from '../etcdserverpb/header.ts';
 
 export type LockRequest = {
@@ -43,7 +42,6 @@ export const LockRequest: MessageCodec<LockRequest> = {
       lease: ifPresent(base.lease, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => LockRequest.create(base),
 };
 
 export type LockResponse = {
@@ -84,7 +82,6 @@ export const LockResponse: MessageCodec<LockResponse> = {
       key: base.key ?? noBytes,
     };
   },
-  fromPartial: (base) => LockResponse.create(base),
 };
 
 export type UnlockRequest = {
@@ -118,7 +115,6 @@ export const UnlockRequest: MessageCodec<UnlockRequest> = {
       key: base.key ?? noBytes,
     };
   },
-  fromPartial: (base) => UnlockRequest.create(base),
 };
 
 export type UnlockResponse = {
@@ -152,7 +148,6 @@ export const UnlockResponse: MessageCodec<UnlockResponse> = {
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => UnlockResponse.create(base),
 };
 
 export const lockService = {
@@ -175,8 +170,3 @@ export const lockService = {
     },
   },
 };
-
-/** @deprecated Use `lockService`. */
-export const LockDefinition = /* @__PURE__ */ definitionOf(lockService);
-/** @deprecated Use `typeof lockService`. */
-export type LockDefinition = typeof LockDefinition;

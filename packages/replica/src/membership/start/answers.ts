@@ -1,4 +1,4 @@
-import { advice, sameUrl, type Wording } from '@quorate/protocol/internal';
+import { advice, sameUrl, type Wording } from '@quorate/text';
 import {
   isVoter,
   type LoggedConfiguration,
@@ -26,7 +26,6 @@ export type Description = {
   readonly started: readonly MemberId[];
   /**
    * Whether `started` may be missing some members, because the peer has not read, or cannot read, some of its data.
-   * Earlier releases always report false.
    */
   readonly isIncomplete: boolean;
   /**
@@ -45,7 +44,7 @@ export type Description = {
     | undefined;
   /**
    * The peer's timeline: the bootstrap, restore or forced recovery from which its data descends. Absent if the peer
-   * runs an earlier release, or has no data.
+   * has no data.
    */
   readonly history?: HistoryClaim | undefined;
   /** A hash of the token with which the cluster was bootstrapped. Absent if the peer does not know the hash. */

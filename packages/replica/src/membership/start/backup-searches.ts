@@ -1,9 +1,8 @@
-import { adviceOf } from '@quorate/protocol/internal';
-import { toError } from '@quorate/protocol/internal/realms';
+import { adviceOf, type Wording } from '@quorate/text';
+import { toError } from '@quorate/protocol/realms';
 import { sleep } from '../../pause.ts';
 import type { Clock } from '../../ports.ts';
-import type { BootstrapGuard } from './bootstrap-guard.ts';
-import type { BackupSource } from './own-backup.ts';
+import type { BackupQuery, BackupSource, OwnBackup } from './own-backup.ts';
 import type { SearchFacts } from './start-facts.ts';
 
 /**
@@ -12,9 +11,18 @@ import type { SearchFacts } from './start-facts.ts';
  */
 const retryRounds = 4;
 
+/** Where to search, and for what. */
+export type SearchPlan = {
+  readonly sources: readonly BackupSource[];
+  /** Asynchronous, because the initial members may have to be found by DNS. */
+  query(): Promise<Omit<BackupQuery, 'signal'>>;
+  /** Returns the instruction that tells the operator how to restore `backup` for this member. */
+  restoreStep(backup: OwnBackup): Promise<Wording>;
+};
+
 /**
  * Searches the backup bucket and the backup folder for a backup while the member starts. The searches run in the
- * background. Each search continues until it has a result or `runStart` ends.
+ * background. Each search continues until it has a result or this object is disposed.
  */
 export class BackupSearches implements Disposable {
   readonly #clock: Clock;
@@ -34,14 +42,14 @@ export class BackupSearches implements Disposable {
   /**
    * Starts the searches, and waits at most `roundMs` for their results. Unfinished searches continue in the background.
    *
-   * The wait is short because the caller has already asked the peers, and uses their answers after this call to decide
+   * The wait is short because `runStart` has already asked the peers, and uses their answers after this call to decide
    * whether to bootstrap. After a longer wait, those answers would be outdated.
    */
-  async begin(guard: BootstrapGuard | undefined): Promise<void> {
+  async begin(plan: SearchPlan | undefined): Promise<void> {
     this.#searches = [];
-    if (guard === undefined) return;
+    if (plan === undefined) return;
     const answered = new AbortController();
-    const searching = guard.sourcesAtStart().map(async (source) => this.#search(source, guard));
+    const searching = plan.sources.map(async (source) => this.#search(source, plan));
     void Promise.all(searching).then(() => answered.abort());
     await sleep(this.#clock, this.#roundMs, answered.signal);
   }
@@ -52,31 +60,24 @@ export class BackupSearches implements Disposable {
   }
 
   /** Never rejects. */
-  async #search({ option, source, search }: BackupSource, { options }: BootstrapGuard): Promise<void> {
+  async #search({ option, source, search }: BackupSource, plan: SearchPlan): Promise<void> {
     const { signal } = this.#ended;
     const beganMs = this.#clock.monotonicMs();
-    const elapsedMs = (): number => this.#clock.monotonicMs() - beganMs;
     let answer: SearchFacts['answer'] = null;
     let failure: SearchFacts['failure'] = null;
-    let heardMs = 0;
-    let firstFailureMs: number | undefined;
     this.#searches?.push(() => ({
       option,
       source,
       answer,
       failure,
-      elapsedMs: elapsedMs(),
-      silentMs: elapsedMs() - heardMs,
+      elapsedMs: this.#clock.monotonicMs() - beganMs,
     }));
     while (answer === null && !signal.aborted) {
       try {
-        const initialMembers = await options.initialMembers();
-        const backup = await search({ initialMembers, signal, answered: () => (heardMs = elapsedMs()) });
-        answer =
-          backup === null ? 'no-backup' : { ...backup, restoreStep: await options.restoreStep(backup) };
+        const backup = await search({ ...(await plan.query()), signal });
+        answer = backup === null ? 'no-backup' : { ...backup, restoreStep: await plan.restoreStep(backup) };
       } catch (error) {
-        firstFailureMs ??= elapsedMs();
-        failure = { reason: adviceOf(toError(error)), forMs: elapsedMs() - firstFailureMs };
+        failure = adviceOf(toError(error));
         await sleep(this.#clock, retryRounds * this.#roundMs, signal);
       }
     }

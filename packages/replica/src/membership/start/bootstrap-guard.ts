@@ -1,14 +1,15 @@
-import { bootstrapRecordName } from '@quorate/backup/internal';
-import type { Store } from '@quorate/kv';
-import { hasStaleReport, standingStaleReports } from '@quorate/kv/internal';
+import { bootstrapRecordName } from '@quorate/backup';
+import { hasStaleReport, standingStaleReports, type Store } from '@quorate/kv';
 import type { diagnostics, StaleReport } from '@quorate/protocol';
-import { advice, flags, logged, setting, type Wording } from '@quorate/protocol/internal';
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { advice, flags, logged, setting, type Wording } from '@quorate/text';
+import { messageOf } from '@quorate/protocol/realms';
 import type { Configuration } from '@quorate/raft';
-import type { FileSystem, Identity } from '@quorate/storage';
+import type { FileSystem, Identity, StoredIdentity } from '@quorate/storage';
 import type { BackupOptions } from '../../options/backup-options.ts';
+import { sleep } from '../../pause.ts';
 import type { Clock, Logger, Timer } from '../../ports.ts';
 import { sourcesOf } from '../../sources-of.ts';
+import { BackupSearches, type SearchPlan } from './backup-searches.ts';
 import {
   type BootstrapNote,
   readBootstrapNote,
@@ -16,7 +17,9 @@ import {
   writeBootstrapNote,
 } from './bootstrap-note.ts';
 import { decideLateBackup } from './bootstrap-rules.ts';
+import { afterSearch, mustSearch, olderHistoryRefusal, olderThanMs } from './older-history.ts';
 import {
+  type BackupOption,
   type BackupQuery,
   type BackupSource,
   type BootstrapIds,
@@ -25,7 +28,8 @@ import {
   type OwnBackup,
 } from './own-backup.ts';
 import { searchBucket } from './search-bucket.ts';
-import type { SearchFacts } from './start-facts.ts';
+import { isPending } from './start-decisions.ts';
+import type { SearchFacts, StartLimits } from './start-facts.ts';
 
 export type BootstrapGuardOptions = {
   readonly backup: Pick<BackupOptions, 'bucket' | 'sealer'> | undefined;
@@ -49,7 +53,10 @@ export type BootstrapGuardOptions = {
 type Member = {
   /** @internal */
   readonly staleAlarm: { report(report: StaleReport): void };
-  readonly directory: { readonly identity: Identity };
+  readonly directory: {
+    readonly identity: Identity;
+    changeIdentity(change: (current: Identity) => Identity): Promise<void>;
+  };
   readonly store: Store;
   status(): {
     readonly clusterId: bigint;
@@ -67,8 +74,8 @@ const compare =
   'Compare both sides first, with "quorate backup list" and "quorate status": if that backup is of another cluster with the same backup URL or folder, such as staging, nothing is lost here, and each needs its own';
 
 /**
- * Keeps members that have lost their data from bootstrapping an empty cluster while a backup of that data exists. The
- * backup can be unreachable during the bootstrap. So an initial member continues to search for a backup in the
+ * Keeps members that have lost their data from bootstrapping an empty cluster while a backup of that data exists. A
+ * folder may not be mounted during the bootstrap. So an initial member continues to search for a backup in the
  * background after it has started. `decideLateBackup` decides what to do if such a search finds one.
  */
 export class BootstrapGuard {
@@ -78,7 +85,8 @@ export class BootstrapGuard {
   #timer: Timer | null = null;
   #startedMs = 0;
   #areInitialMembersRecorded = false;
-  #hasBootstrapped = false;
+  /** The backups that `searchOlderHistory` has searched, with or without an answer. */
+  #searchedLate: readonly BackupOption[] = [];
   #note: BootstrapNote | null = null;
   #found: OwnBackup | null = null;
   #member: Member | null = null;
@@ -94,29 +102,57 @@ export class BootstrapGuard {
     this.#sources = [bucket, folder].filter((source) => source !== undefined);
   }
 
-  sourcesAtStart(): readonly BackupSource[] {
-    const { startsEmpty, logger } = this.options;
-    if (!startsEmpty) return this.#sources;
-    const message = advice`does not look for a backup of this cluster, because of ${setting('start-empty')}`;
-    logger.info(...logged({}, message));
-    return [];
+  /** The searches that precede a bootstrap. */
+  planAtBootstrap(): SearchPlan {
+    const { options } = this;
+    return this.#plan(this.#sources, async () => ({ initialMembers: await options.initialMembers() }));
   }
 
   /**
-   * Called when the member bootstraps. Logs each backup search that timed out, and prepares the `BootstrapNote` that
-   * `watch` writes. The argument `passed` lists the searches that found nothing or timed out.
+   * Searches the backups that the directory was created without: see older-history.ts. Call it before the member opens.
+   * Resolves with the reason to refuse the start, or with null. Waits for at most `backupTimeoutMs`, because a member
+   * with data must start although its bucket is down. `watch` then continues the search. The member must not start if
+   * `signal` was aborted.
+   */
+  async searchOlderHistory(
+    identity: StoredIdentity,
+    { retryMs, backupTimeoutMs }: StartLimits,
+    signal: AbortSignal | undefined,
+  ): Promise<Wording | null> {
+    const { dataDir, clock, logger } = this.options;
+    const sources = this.#sources.filter(({ option }) => mustSearch(identity, option));
+    if (sources.length === 0) return null;
+    const query = {
+      initialMembers: { clusterId: identity.clusterId, members: [{ id: identity.memberId }] },
+      running: { bootstrappedMs: olderThanMs(identity, Infinity), historyId: identity.history?.id },
+    };
+    const deadlineMs = clock.monotonicMs() + backupTimeoutMs;
+    using searches = new BackupSearches(clock, retryMs);
+    await searches.begin(this.#plan(sources, async () => query));
+    const waits = (): boolean => searches.facts?.some(isPending) === true && signal?.aborted !== true;
+    while (waits() && clock.monotonicMs() < deadlineMs)
+      await sleep(clock, Math.min(retryMs / 10, deadlineMs - clock.monotonicMs()), signal);
+    const facts = searches.facts ?? [];
+    const refusal = olderHistoryRefusal(dataDir, facts);
+    if (refusal !== null || signal?.aborted === true) return refusal;
+    // A caller that allows no time has searched before, and has given this warning then.
+    for (const { source, failure } of backupTimeoutMs === 0 ? [] : facts.filter(isPending)) {
+      const message = advice`could not see whether ${source} has an older history of this cluster, and looks again after the start: ${failure ?? 'no answer yet'}`;
+      logger.warn(...logged({}, message));
+    }
+    this.#searchedLate = sources.map(({ option }) => option);
+    return null;
+  }
+
+  /**
+   * Called when the member bootstraps. Prepares the `BootstrapNote` that `watch` writes. The argument `passed` lists
+   * the searches that found nothing.
    *
    * `passed` can be empty. Either there is nothing to search, or peers already run the cluster and this member did not
    * need a search of its own. No note is prepared then, and this member will not search the bucket in the background.
    * Only the members that searched the bucket before they bootstrapped keep searching it.
    */
   bootstraps(passed: readonly SearchFacts[]): void {
-    for (const { source, failure, silentMs } of passed.filter(({ answer }) => answer === null)) {
-      const reason = failure?.reason ?? `no answer in ${Math.floor(silentMs / 1000)} s`;
-      const message = advice`could not see whether ${source} has a backup of this cluster, and looks again after the start (${setting('wait-for-backup')} would wait instead): ${reason}`;
-      this.options.logger.warn(...logged({}, message));
-    }
-    this.#hasBootstrapped = true;
     if (passed.length > 0) this.#note = this.#newNote(passed);
   }
 
@@ -129,6 +165,9 @@ export class BootstrapGuard {
     this.#member = member;
     try {
       this.#note = await this.#noteFor(member);
+      // The note is durable by now. A start that is killed before this change only searches again.
+      if (this.#searchedLate.length > 0)
+        await member.directory.changeIdentity((identity) => afterSearch(identity, this.#searchedLate));
     } catch (error) {
       logger.warn(
         { err: error, standing: 'founding-note' },
@@ -137,12 +176,6 @@ export class BootstrapGuard {
     }
     this.#startedMs = clock.monotonicMs();
     this.#timer = clock.setTimer(0, () => void this.#round(member));
-  }
-
-  /** Whether an older history in this source has been judged already, or is this guard's to report. Call it after `watch`. */
-  covers(option: BackupSource['option']): boolean {
-    if (this.#hasBootstrapped || (this.#member !== null && isAccepted(this.#member))) return true;
-    return this.#note !== null && (option === 'backup-dir' || this.#note.watchesBucket);
   }
 
   concerns(): readonly diagnostics.Concern[] {
@@ -162,24 +195,29 @@ export class BootstrapGuard {
     this.#stopped.abort();
   }
 
+  #plan(sources: readonly BackupSource[], query: SearchPlan['query']): SearchPlan {
+    const { options } = this;
+    if (options.startsEmpty) {
+      const message = advice`does not look for a backup of this cluster, because of ${setting('start-empty')}`;
+      options.logger.info(...logged({}, message));
+    }
+    const restoreStep = async (backup: OwnBackup): Promise<Wording> => options.restoreStep(backup);
+    return { sources: options.startsEmpty ? [] : sources, query, restoreStep };
+  }
+
   #newNote(passed: readonly SearchFacts[]): BootstrapNote {
-    const bucket = passed.find(({ option }) => option === 'backup-url');
     return {
       // Use the time at which the searches began as the time of the bootstrap. Only a backup that was written before
       // this time can raise the alarm (see `decideLateBackup`). A newer backup was written while this member was
       // already searching. So it presumably comes from another cluster that is running, and is not data that this
       // cluster has lost.
       bootstrappedMs: Math.floor(this.options.clock.wallMs() - (passed[0]?.elapsedMs ?? 0)),
-      watchesBucket: bucket !== undefined,
+      watchesBucket: passed.some(({ option }) => option === 'backup-url'),
       // A backup that is found after the bootstrap may raise the alarm only if both of these hold:
-      // - This member searched every source itself, and each search found nothing or timed out. If not, the member
-      //   merely followed peers that had already bootstrapped. Those peers may have ignored the backup on purpose, with
-      //   `start-empty`.
-      // - Some search could have missed a backup: it timed out, or it read a folder, which looks empty if not mounted.
-      raisesAlarm:
-        passed.length === this.#sources.length &&
-        passed.some((each) => each.answer === null || isFolder(each)),
-      awaitsBucket: bucket?.answer === null,
+      // - This member searched every source itself, and found nothing. If not, the member merely followed peers that
+      //   had already bootstrapped. Those peers may have ignored the backup on purpose, with `start-empty`.
+      // - Some search could have missed a backup, because it read a folder, which looks empty if not mounted.
+      raisesAlarm: passed.length === this.#sources.length && passed.some(isFolder),
     };
   }
 
@@ -189,13 +227,22 @@ export class BootstrapGuard {
       await removeBootstrapNote(options);
       return null;
     }
-    if (this.#note === null) {
-      const stored = await readBootstrapNote(options);
-      if (stored !== null || identity.unpublished !== true || options.folder === undefined) return stored;
-    }
-    const note = this.#note ?? this.#newNote([]);
-    await writeBootstrapNote(options, note);
+    const stored = this.#note === null ? await readBootstrapNote(options) : null;
+    const note = this.#note ?? this.#noteAfterRestart(identity, stored);
+    if (note !== null && note !== stored) await writeBootstrapNote(options, note);
     return note;
+  }
+
+  #noteAfterRestart(identity: Identity, stored: BootstrapNote | null): BootstrapNote | null {
+    const watchesBucket = this.#searchedLate.includes('backup-url');
+    // A stored note covers a folder already, but may not cover the bucket.
+    if (stored !== null && !watchesBucket) return stored;
+    if (this.#searchedLate.length > 0) {
+      const bootstrappedMs = olderThanMs(identity, Math.floor(this.options.clock.wallMs()));
+      // The cluster has served before it had this backup, so no finding there may stop it.
+      return { bootstrappedMs, watchesBucket, raisesAlarm: false };
+    }
+    return identity.unpublished === true && this.options.folder !== undefined ? this.#newNote([]) : null;
   }
 
   /** Never rejects. */
@@ -261,15 +308,6 @@ export class BootstrapGuard {
       const latest = await search(query);
       const earlier = latest && (await search({ ...query, writtenBeforeMs: bootstrappedMs }));
       query.signal.throwIfAborted();
-      if (option === 'backup-url' && note.awaitsBucket && earlier === null) {
-        const answered = {
-          ...note,
-          awaitsBucket: false,
-          raisesAlarm: note.raisesAlarm && this.#sources.some(isFolder),
-        };
-        await writeBootstrapNote(this.options, answered);
-        this.#note = answered;
-      }
       const backup = earlier ?? latest;
       if (backup === null) continue;
       // Find out whether all of this cluster's own backups can be recognized by their history id. A cluster has a

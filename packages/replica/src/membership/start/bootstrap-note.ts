@@ -17,18 +17,11 @@ export type BootstrapNote = {
    * This field is false in a note written by release 0.4.0, so that upgrading from that release cannot stop a cluster.
    */
   readonly raisesAlarm: boolean;
-  /**
-   * True while the member does not know whether the bucket held a backup at the time of the bootstrap. The field starts
-   * as true if the search of the bucket timed out before the bootstrap. It becomes false once a later search shows that
-   * the bucket has no backup from before the bootstrap. The field is false in a note written by release 0.5.0.
-   */
-  readonly awaitsBucket: boolean;
 };
 
-/** The note's file in the data directory. Release 0.4.0 reads only its first line, and earlier releases ignore the file. */
+/** The note's file in the data directory. */
 const fileName = 'backup-founding';
 const alarmLine = 'raises-alarm\n';
-const awaitsLine = 'awaits-bucket\n';
 const noteMaxBytes = 1024;
 
 type Directory = { readonly fileSystem: FileSystem; readonly dataDir: string };
@@ -38,8 +31,8 @@ export async function writeBootstrapNote(
   note: BootstrapNote,
 ): Promise<void> {
   const path = `${dataDir}/${fileName}`;
-  const { bootstrappedMs, watchesBucket, raisesAlarm, awaitsBucket } = note;
-  const text = `${JSON.stringify({ foundedMs: bootstrappedMs, watchesBucket })}\n${raisesAlarm ? alarmLine : ''}${awaitsBucket ? awaitsLine : ''}`;
+  const { bootstrappedMs, watchesBucket, raisesAlarm } = note;
+  const text = `${JSON.stringify({ foundedMs: bootstrappedMs, watchesBucket })}\n${raisesAlarm ? alarmLine : ''}`;
   if ((await fileSystem.list(dataDir)).includes(`${fileName}.tmp`)) await fileSystem.remove(`${path}.tmp`);
   const file = await fileSystem.open(`${path}.tmp`, 'create');
   try {
@@ -75,6 +68,5 @@ export async function readBootstrapNote({ fileSystem, dataDir }: Directory): Pro
     bootstrappedMs: Number(bootstrappedMs),
     watchesBucket: watchesBucket === 'true',
     raisesAlarm: text.includes(alarmLine),
-    awaitsBucket: text.includes(awaitsLine),
   };
 }

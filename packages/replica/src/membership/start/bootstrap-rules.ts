@@ -1,4 +1,4 @@
-import { advice, joinAdvice, setting, type Wording } from '@quorate/protocol/internal';
+import { advice, flags, joinAdvice, setting, type Wording } from '@quorate/text';
 import { type Asked, problemOf, type Running, runningOf } from './answers.ts';
 import { isFolder } from './own-backup.ts';
 import {
@@ -60,8 +60,8 @@ export function bootstrapIfAllAgree(facts: StartFacts, latestIndex: number): Sta
 export function bootstrapUnlessBackedUp(facts: StartFacts, hasWaitedForPeers: boolean): StartDecision {
   const { searches, asked, others, refusedInRound, round } = facts;
   if (searches === null) return { kind: 'search-backups' };
-  const pending = searches.find((search) => isPending(search, facts));
-  if (pending !== undefined) return waitForSearch(pending, facts);
+  const pending = searches.find(isPending);
+  if (pending !== undefined) return waitForSearch(pending);
   const backup = backupRefusal(facts);
   if (backup === null) return hasWaitedForPeers ? bootstrap(facts) : wait(null);
 
@@ -76,8 +76,8 @@ export function bootstrapUnlessBackedUp(facts: StartFacts, hasWaitedForPeers: bo
 
 export function bootstrap(facts: StartFacts): StartDecision {
   const searches = facts.searches ?? [];
-  const passed = searches.filter(({ answer }) => answer === null || answer === 'no-backup');
-  return { kind: 'bootstrap', passed: searches.some((search) => isPending(search, facts)) ? [] : passed };
+  const passed = searches.filter(({ answer }) => answer === 'no-backup');
+  return { kind: 'bootstrap', passed: searches.some(isPending) ? [] : passed };
 }
 
 /** Whether peers already run the cluster that this initial member would bootstrap. */
@@ -103,8 +103,8 @@ export function noClusterYet(facts: StartFacts): Wording {
  * hold:
  *
  * - The backup was written before the bootstrap, and would have prevented the bootstrap had it been found then.
- * - The search before the bootstrap could have missed the backup. Either the bucket had not answered, or the backup is
- *   in a folder. (A folder looks empty while its volume is not mounted.)
+ * - The search before the bootstrap could have missed the backup, because it is in a folder. A folder looks empty while
+ *   its volume is not mounted.
  * - The `BootstrapNote` allows the alarm (`raisesAlarm`).
  * - The cluster can tell its own backups from others (`marksOwnBackups`).
  *
@@ -112,20 +112,14 @@ export function noClusterYet(facts: StartFacts): Wording {
  */
 export function decideLateBackup(facts: LateFacts): 'raise-alarm' | 'fail-doctor' {
   const { note, backup, marksOwnBackups, isWrittenBeforeBootstrap } = facts;
-  const wasMissed = isWrittenBeforeBootstrap && (isFolder(backup) || note.awaitsBucket);
+  const wasMissed = isWrittenBeforeBootstrap && isFolder(backup);
   return wasMissed && note.raisesAlarm && marksOwnBackups ? 'raise-alarm' : 'fail-doctor';
 }
 
-function waitForSearch(
-  { source, failure, elapsedMs }: SearchFacts,
-  { waitsForBackup, limits }: StartFacts,
-): StartDecision {
-  const limit = waitsForBackup
-    ? advice`until it has answered, because of ${setting('wait-for-backup')}`
-    : `unless it fails or is silent for ${limits.backupTimeoutMs / 1000} s`;
-  const reason = advice`must see whether ${source} has a backup of this cluster, and waits ${limit}`;
-  if (failure !== null) return wait(advice`${reason}: ${failure.reason}`);
-  return wait(elapsedMs >= slowSearchMs ? reason : null);
+function waitForSearch({ source, failure, elapsedMs }: SearchFacts): StartDecision {
+  if (failure === null && elapsedMs < slowSearchMs) return wait(null);
+  const reason = advice`must see whether ${source} has a backup of this cluster, and waits until it has answered: ${failure ?? 'no answer yet'}. If the cluster is new, or may begin empty, start the members once with ${flags({ 'start-empty': true })}`;
+  return { kind: 'wait', reason, waitsFor: 'backup' };
 }
 
 /**

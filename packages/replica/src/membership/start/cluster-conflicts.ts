@@ -1,5 +1,5 @@
-import { advice, setting } from '@quorate/protocol/internal';
-import type { StoredIdentity } from '@quorate/storage/internal';
+import { advice, setting } from '@quorate/text';
+import type { StoredIdentity } from '@quorate/storage';
 import { areOfOtherTimelines, claimOf, type HistoryClaim } from '../../identity/history-claim.ts';
 import { termIdAt } from '../../identity/lineage.ts';
 import { hasRestoredState } from '../../sources-of.ts';

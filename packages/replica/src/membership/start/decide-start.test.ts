@@ -32,7 +32,7 @@ function decide(answers: Record<string, Description>, more: Partial<StartFacts> 
       hasSecret: true,
       canRequestAdmission: true,
     },
-    ...{ directory: { kind: 'empty' }, limits: defaultStartLimits, waitsForBackup: false, searches: [] },
+    ...{ directory: { kind: 'empty' }, limits: defaultStartLimits, searches: [] },
     ...{ admittedAs: null, isAdded: false, refusedInRound: null, others, atOwnUrl: null, heardOf: 0 },
     ...{ round: 7, listenedMs: 3000, elapsedMs: 3000 },
     asked: [...new Set([...others, ...Object.keys(answers)])].map((url) =>
@@ -117,7 +117,6 @@ test('an initial member without data joins the restored cluster that lists it', 
   assert.equal(decide({ b: loading, c: empty }), 'wait');
   assert.equal(decide({ b: { ...restored, started: [a.id] }, c: empty }), 'voter for 1');
 
-  assert.equal(decide({ b: { ...restored, history: undefined }, c: empty }), 'voter for 1');
   assert.equal(decide({ b: { ...restored, started: [b.id] } }, existing), 'wait');
 
   assert.equal(decide({ b: restored }, told), 'join');
@@ -191,9 +190,8 @@ const alone = { others: [] };
 const twin = { atOwnUrl: { url: 'a', description: { ...cluster, memberId: a.id } } };
 const backup = { kind: 'url', source: 's3://b', clusterId: 7n, revision: 5, restoreStep: 'restore' };
 const search = (more = {}) => ({
-  searches: [{ source: 's3://b', answer: null, failure: null, silentMs: 0, elapsedMs: 60_000, ...more }],
+  searches: [{ source: 's3://b', answer: null, failure: null, elapsedMs: 60_000, ...more }],
 });
-const failing = (forMs: number) => search({ failure: { reason: 'down', forMs } });
 const found = search({ answer: backup });
 
 for (const [rule, answers, facts, expected] of [
@@ -255,11 +253,19 @@ for (const [rule, answers, facts, expected] of [
   ['lone: a member has data', { b: without }, lone, 'runs-alone'],
   ['backup: not searched yet', allEmpty, { searches: null }, 'search-backups'],
   ['backup: there is none', allEmpty, search({ answer: 'no-backup' }), 'bootstrap'],
-  ['backup: the search is slow', allEmpty, search({ silentMs: 19_999 }), 'wait'],
-  ['backup: the bucket times out', allEmpty, search({ silentMs: 20_000 }), 'bootstrap'],
-  ['backup: the bucket fails', allEmpty, failing(19_999), 'wait'],
-  ['backup: the bucket goes on failing', allEmpty, failing(20_000), 'bootstrap'],
-  ['backup: wait-for-backup', allEmpty, { ...failing(20_000), waitsForBackup: true }, 'wait'],
+  ['backup: the bucket is silent for an hour', allEmpty, search({ elapsedMs: 3_600_000 }), 'wait'],
+  [
+    'backup: the bucket fails for an hour',
+    allEmpty,
+    search({ elapsedMs: 3_600_000, failure: 'down' }),
+    'wait',
+  ],
+  [
+    'backup: the bucket is silent, and the peers have bootstrapped',
+    { b: begun, c: empty },
+    search({}),
+    'bootstrap',
+  ],
   ['backup: found, and no other member', {}, { ...found, ...alone }, 'backup-exists'],
   ['backup: found, and a peer is unreachable', { b: empty }, { ...found, ...told }, 'wait'],
   ['backup: found, and all are empty', allEmpty, found, 'wait, refusedInRound 7'],
@@ -286,27 +292,21 @@ for (const [rule, answers, facts, expected] of [
   test(`${rule}: ${expected}`, () => assert.equal(decide(answers, facts), expected));
 }
 
-const answered = { note: { raisesAlarm: true, awaitsBucket: false } };
-
 for (const [rule, facts, expected] of [
-  ['the search at the start timed out', {}, 'raise-alarm'],
-  ['the bucket has answered', answered, 'fail-doctor'],
-  ['the URL is a folder', { ...answered, backup: { ...backup, source: 'file:///b' } }, 'raise-alarm'],
-  [
-    'it is a snapshot in a folder',
-    { ...answered, backup: { ...backup, source: '/b/a.snapshot' } },
-    'raise-alarm',
-  ],
+  ['the URL is a folder', {}, 'raise-alarm'],
+  ['it is a snapshot in a folder', { backup: { ...backup, source: '/b/a.snapshot' } }, 'raise-alarm'],
+  ['the bucket has answered at the start', { backup }, 'fail-doctor'],
   ['its first write came after the bootstrap', { isWrittenBeforeBootstrap: false }, 'fail-doctor'],
-  ['other members decided to bootstrap', { note: { raisesAlarm: false, awaitsBucket: true } }, 'fail-doctor'],
+  ['other members decided to bootstrap', { note: { raisesAlarm: false } }, 'fail-doctor'],
   ["it may be this cluster's own backup", { marksOwnBackups: false }, 'fail-doctor'],
 ] as const) {
   test(`a backup is found after the bootstrap, and ${rule}: ${expected}`, () => {
     const missed = {
-      note: { raisesAlarm: true, awaitsBucket: true },
+      note: { raisesAlarm: true },
+      backup: { ...backup, source: 'file:///b' },
       marksOwnBackups: true,
       isWrittenBeforeBootstrap: true,
     };
-    assert.equal(decideLateBackup({ ...missed, backup, ...facts }), expected);
+    assert.equal(decideLateBackup({ ...missed, ...facts }), expected);
   });
 }

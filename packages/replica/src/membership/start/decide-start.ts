@@ -1,4 +1,4 @@
-import { advice, joinAdvice, setting, type Wording } from '@quorate/protocol/internal';
+import { advice, joinAdvice, setting, type Wording } from '@quorate/text';
 import { formatMemberId, type MemberId } from '@quorate/raft';
 import { type Asked, findOwn, type OwnEntry, type Running, runningOf, unreachableOf } from './answers.ts';
 import {

@@ -1,4 +1,4 @@
-import { advice, flags, joinAdvice, type Wording } from '@quorate/protocol/internal';
+import { advice, flags, joinAdvice, type Wording } from '@quorate/text';
 import { type MemberAddress, toLogIndex } from '@quorate/raft';
 import { findOwn, hasUrl, type OwnEntry, problemOf, type Running } from './answers.ts';
 import { bootstrapIndex } from './bootstrap-rules.ts';
@@ -86,10 +86,6 @@ export function findRestoredIdentity(
     findOwn(each, peerUrl)?.address.id === id &&
     (id === initialIds?.memberId || each.committed.index === bootstrapIndex);
   if (!running.every(isUnusedInitialMemberFor)) return null;
-  // Do not use the reserved id if any peer runs an earlier release. (Such a peer's answer has no `history` field.) If
-  // that peer became the leader, it would send this member log entries but no snapshot. The restored state is not in
-  // the log, so this member would never receive it.
-  if (running.some(({ history }) => history === undefined)) return null;
 
   const obstacles = asked.flatMap((each) => {
     if ('problem' in each) return [problemOf(each)];

@@ -18,8 +18,6 @@ export type BackupQuery = {
   /** The search considers only backup objects that were written before this wall-clock time. Default: `Infinity`. */
   readonly writtenBeforeMs?: number;
   readonly signal: AbortSignal;
-  /** Called whenever the bucket or the folder has answered. */
-  readonly answered?: () => void;
 };
 
 /**
@@ -37,9 +35,11 @@ export type OwnBackup = {
   readonly isShared: boolean;
 };
 
+export type BackupOption = 'backup-url' | 'backup-dir';
+
 /** A bucket or a folder that is searched for backups. */
 export type BackupSource = {
-  readonly option: 'backup-url' | 'backup-dir';
+  readonly option: BackupOption;
   /** The URL or path, without credentials. */
   readonly source: string;
   readonly search: (query: BackupQuery) => Promise<OwnBackup | null>;

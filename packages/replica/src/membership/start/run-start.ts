@@ -1,5 +1,5 @@
-import { advice, adviceOf, logged, type Wording } from '@quorate/protocol/internal';
-import { isError } from '@quorate/protocol/internal/realms';
+import { advice, adviceOf, logged, type Wording } from '@quorate/text';
+import { isError } from '@quorate/protocol/realms';
 import { formatMemberId, type MemberId } from '@quorate/raft';
 import { sleep } from '../../pause.ts';
 import type { Clock, Logger } from '../../ports.ts';
@@ -71,7 +71,8 @@ export async function runStart(settings: StartSettings, host: StartHost): Promis
     const answers = await askAround(known, host.peers);
     const decide = (): StartDecision =>
       decideStart({ ...known, ...answers, searches: searches.facts, elapsedMs: elapsedMs() });
-    if (!signal?.aborted && decide().kind === 'search-backups') await searches.begin(bootstrapGuard);
+    if (!signal?.aborted && decide().kind === 'search-backups')
+      await searches.begin(bootstrapGuard?.planAtBootstrap());
     if (signal?.aborted === true) return null;
     const decision = decide();
     // Poll faster at first, so that initial members that are started together bootstrap without delay.
@@ -99,7 +100,7 @@ export async function runStart(settings: StartSettings, host: StartHost): Promis
         break;
       case 'wait':
         memory = { ...memory, ...decision.remember };
-        if (decision.reason !== null) report(decision.reason);
+        if (decision.reason !== null) report(decision.reason, decision.waitsFor);
         hasReported ||= decision.reason !== null;
         break;
       case 'search-backups':
@@ -159,17 +160,23 @@ async function requestAdmission(
  * Returns a function that reports why this member cannot start yet. The function passes every reason to `onWaiting`,
  * but logs each distinct reason only once in an interval of `reportEveryMs`.
  */
-function reporter({ clock, logger, onWaiting, signal }: StartHost): (reason: Wording) => void {
+function reporter({
+  clock,
+  logger,
+  onWaiting,
+  signal,
+}: StartHost): (reason: Wording, waitsFor?: 'backup') => void {
   /** All reasons logged since `sinceMs`. A set is needed, because reasons can alternate between rounds. */
   const reported = new Set<string>();
   let sinceMs = clock.monotonicMs();
-  return (reason) => {
+  return (reason, waitsFor) => {
     if (signal?.aborted === true) return;
     if (clock.monotonicMs() - sinceMs >= reportEveryMs) {
       reported.clear();
       sinceMs = clock.monotonicMs();
     }
-    if (!reported.has(String(reason))) logger.warn(...logged({ standing: 'joining' }, reason));
+    if (!reported.has(String(reason)))
+      logger.warn(...logged({ standing: 'joining', ...(waitsFor && { waitsFor }) }, reason));
     reported.add(String(reason));
     onWaiting?.(String(reason));
   };

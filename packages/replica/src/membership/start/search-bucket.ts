@@ -20,7 +20,7 @@ import {
   restoresPrefix,
   type Sealer,
   undisputed,
-} from '@quorate/backup/internal';
+} from '@quorate/backup';
 import { SnapshotFileDecoder, type SnapshotHeader, StorageError } from '@quorate/storage';
 import { emptyRevision, isOfInitialMembers, type OwnBackup, type BackupQuery } from './own-backup.ts';
 
@@ -94,11 +94,9 @@ class BucketScan {
   ): Promise<Item[]> {
     const items: Item[] = [];
     for await (const { name } of this.#source.bucket.list(prefix, options, this.#search.signal)) {
-      this.#search.answered?.();
       const item = parse(name);
       if (item !== null && items.push(item) >= max) break;
     }
-    this.#search.answered?.();
     return items;
   }
 
@@ -177,7 +175,6 @@ class BucketScan {
     const decoder = new SnapshotFileDecoder(name);
     try {
       for await (const bytes of sealer.open(name, bucket.read(name, this.#search.signal))) {
-        this.#search.answered?.();
         decoder.push(bytes);
         if (decoder.header !== null) break;
       }

@@ -1,4 +1,4 @@
-import { advice, flags, setting, type Wording } from '@quorate/protocol/internal';
+import { advice, flags, setting, type Wording } from '@quorate/text';
 import { describeBackup } from './own-backup.ts';
 import type { RefusalCode, SearchFacts, StartDecision, StartFacts, StartMemory } from './start-facts.ts';
 
@@ -79,7 +79,7 @@ export function waitToJoin(facts: StartFacts, remember: Partial<StartMemory> = {
  */
 export function backupRefusal(facts: StartFacts): Wording | null {
   const searches = facts.searches ?? [];
-  if (searches.some((search) => isPending(search, facts))) return null;
+  if (searches.some(isPending)) return null;
   const backup = searches
     .map(({ answer }) => answer)
     .find((answer) => answer !== null && answer !== 'no-backup');
@@ -88,17 +88,11 @@ export function backupRefusal(facts: StartFacts): Wording | null {
 }
 
 /**
- * Whether the member must still wait for this backup search. A search times out when the backup location has been
- * silent for `backupTimeoutMs`, or has kept failing for that long. A slow search does not time out as long as it keeps
- * getting responses. If the option `wait-for-backup` is set, searches never time out.
+ * Whether the member must still wait for this backup search. The wait has no time limit, because one outage can take
+ * both the data directory and the bucket away.
  */
-export function isPending(
-  { answer, failure, silentMs }: SearchFacts,
-  { waitsForBackup, limits }: StartFacts,
-): boolean {
-  return (
-    answer === null && (waitsForBackup || Math.max(silentMs, failure?.forMs ?? 0) < limits.backupTimeoutMs)
-  );
+export function isPending({ answer }: SearchFacts): boolean {
+  return answer === null;
 }
 
 /**

@@ -1,12 +1,11 @@
-import type { Wording } from '@quorate/protocol/internal';
+import type { Wording } from '@quorate/text';
 import type { LogIndex, MemberId } from '@quorate/raft';
-import type { Identity } from '@quorate/storage';
-import type { StoredIdentity } from '@quorate/storage/internal';
+import type { Identity, StoredIdentity } from '@quorate/storage';
 import type { Peer } from '../../peers/peer-transport.ts';
 import type { Admission } from '../admission.ts';
 import type { Asked } from './answers.ts';
 import type { BootstrapNote } from './bootstrap-note.ts';
-import type { OwnBackup } from './own-backup.ts';
+import type { BackupOption, OwnBackup } from './own-backup.ts';
 
 export type Ids = { readonly clusterId: bigint; readonly memberId: MemberId };
 export type FormerOwner = Ids & Partial<StoredIdentity>;
@@ -30,7 +29,6 @@ export type StartSettings = {
    * token.
    */
   readonly tokenHash?: bigint | undefined;
-  readonly waitsForBackup: boolean;
   readonly directory:
     | { readonly kind: 'empty' }
     /**
@@ -63,7 +61,7 @@ export type StartLimits = {
    * `existing` (see `effectiveState`).
    */
   readonly roundsMax: number;
-  /** How long a bucket or a folder may fail or not respond before the backup search times out. */
+  /** How long a member with data waits for the search of its backup. A member without data has no time limit. */
   readonly backupTimeoutMs: number;
 };
 
@@ -85,17 +83,12 @@ export type StartMemory = {
 
 /** The progress of the search for a backup in one bucket or folder. */
 export type SearchFacts = {
-  readonly option: 'backup-url' | 'backup-dir';
+  readonly option: BackupOption;
   readonly source: string;
   /** Null until the search has ended. */
   readonly answer: 'no-backup' | (OwnBackup & { readonly restoreStep: Wording }) | null;
-  /**
-   * The reason for the latest failure, and the time from the first failure to the latest (`forMs`). Null if the
-   * search has not failed.
-   */
-  readonly failure: { readonly reason: Wording; readonly forMs: number } | null;
-  /** The time since the source last responded, or since the search began if the source has not responded yet. */
-  readonly silentMs: number;
+  /** The reason for the latest failure. Null if the search has not failed. */
+  readonly failure: Wording | null;
   readonly elapsedMs: number;
 };
 
@@ -164,7 +157,7 @@ export type RefusalCode =
 /** A decision that ends the rounds of `runStart`. */
 export type StartOutcome =
   | { readonly kind: 'open' }
-  /** `passed` lists the backup searches that found nothing or timed out. It is empty if any search is still pending. */
+  /** `passed` lists the backup searches that found nothing. It is empty if any search is still pending. */
   | { readonly kind: 'bootstrap'; readonly passed: readonly SearchFacts[] }
   | { readonly kind: 'join'; readonly joined: Joined }
   | { readonly kind: 'refuse'; readonly code: RefusalCode; readonly reason: Wording };
@@ -175,4 +168,10 @@ export type StartDecision =
   /** One of the members at `urls` must add this process to the cluster first. */
   | { readonly kind: 'request-admission'; readonly admission: Admission; readonly urls: readonly string[] }
   /** `reason` is null for a short wait that is part of a normal start. */
-  | { readonly kind: 'wait'; readonly reason: Wording | null; readonly remember?: Partial<StartMemory> };
+  | {
+      readonly kind: 'wait';
+      readonly reason: Wording | null;
+      readonly remember?: Partial<StartMemory>;
+      /** What the member waits for. Default: its peers. */
+      readonly waitsFor?: 'backup';
+    };

@@ -1,4 +1,4 @@
-import { noRoomForAnswer, type Reservation } from '@quorate/api/internal';
+import { noRoomForAnswer, type Reservation } from '@quorate/api';
 import type { HttpResponse } from '../http-messages.ts';
 
 /**

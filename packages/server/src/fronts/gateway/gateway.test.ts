@@ -4,7 +4,7 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { describe, test } from 'node:test';
-import { FairPool, ProposalOrder } from '@quorate/api/internal';
+import { FairPool, ProposalOrder } from '@quorate/api';
 import { RecordingLogger, SoloMember, type StandInHandler, standInWatch } from '@quorate/api/testing';
 import { kvService, WatchResponse, watchService } from '@quorate/protocol';
 import { ReadTurns, ReplicaError } from '@quorate/replica';

@@ -9,7 +9,7 @@ import {
   WatchPiece,
   withUnknownOutcome,
   type ProposalOrder,
-} from '@quorate/api/internal';
+} from '@quorate/api';
 import type { MethodDescription } from '@quorate/protocol';
 import { fromJson, JsonFormatError, jsonText, methodShapes, parseJson } from '@quorate/protocol/json';
 import { type Clock, ReadTurns } from '@quorate/replica';
@@ -41,7 +41,7 @@ type JsonMethod = {
 };
 
 /** The path prefix of etcd's gateway: `/v3/`, or `/v3beta/` as before etcd 3.4. */
-export const prefixes = /^\/v3(beta)?\//;
+const prefixes = /^\/v3(beta)?\//;
 
 /**
  * Serves the API as JSON over HTTP, like etcd's gateway. A request is a POST, the response is one object, and a stream

@@ -1,4 +1,4 @@
-import type { Connection, IncomingCall, WriteTurn } from '@quorate/api/internal';
+import type { Connection, IncomingCall, WriteTurn } from '@quorate/api';
 import { parseGrpcTimeout } from '@quorate/grpc/server';
 import type { HttpRequest, HttpResponse } from '../http-messages.ts';
 

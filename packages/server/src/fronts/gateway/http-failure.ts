@@ -1,4 +1,4 @@
-import { type ApiError, httpStatuses, statusNumbers } from '@quorate/api/internal';
+import { type ApiError, httpStatuses, statusNumbers } from '@quorate/api';
 
 // An `import` would load the module's lazy parts, such as its WebSocket client, at each start of a member.
 const { STATUS_CODES } = process.getBuiltinModule('node:http');

@@ -1,4 +1,4 @@
-import { ApiError } from '@quorate/api/internal';
+import { ApiError } from '@quorate/api';
 import { ByteQueue } from './byte-queue.ts';
 
 const quote = 0x22;

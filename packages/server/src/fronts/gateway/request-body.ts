@@ -1,4 +1,4 @@
-import { ApiError, type Reservation } from '@quorate/api/internal';
+import { ApiError, type Reservation } from '@quorate/api';
 import type { Clock } from '@quorate/replica';
 import { ByteQueue } from './byte-queue.ts';
 import { JsonSplitter } from './json-splitter.ts';

@@ -1,4 +1,4 @@
-import type { WatchFormat } from '@quorate/api/internal';
+import type { WatchFormat } from '@quorate/api';
 import type { Event, WatchResponse } from '@quorate/protocol';
 import { toJson } from '@quorate/protocol/json';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type ClientHttp2Stream, connect } from 'node:http2';
 import { test } from 'node:test';
-import { FairPool, type ApiMethod } from '@quorate/api/internal';
+import { FairPool, type ApiMethod } from '@quorate/api';
 import { type ServiceError, status } from '@grpc/grpc-js';
 import {
   kvService,

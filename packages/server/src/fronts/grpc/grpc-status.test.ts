@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ApiError } from '@quorate/api/internal';
+import { ApiError } from '@quorate/api';
 import { errorStatus } from './grpc-status.ts';
 
 test('a failure is told by number, text and outcome', () => {

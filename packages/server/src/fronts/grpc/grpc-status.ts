@@ -1,4 +1,4 @@
-import { type ApiError, statusNumbers } from '@quorate/api/internal';
+import { type ApiError, statusNumbers } from '@quorate/api';
 import type { ServerStatus } from '@quorate/grpc/server';
 
 /** The trailer that says whether a failed call may have taken effect: `none` or `unknown`. */

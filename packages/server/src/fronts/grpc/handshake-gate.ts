@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { ApiError, type ReadyGate } from '@quorate/api/internal';
+import { ApiError, type ReadyGate } from '@quorate/api';
 import type { Front } from '../front.ts';
 
 type Gate = Pick<ReadyGate, 'isClosed' | 'passConnection'>;

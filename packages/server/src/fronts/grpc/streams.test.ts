@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type ClientHttp2Stream, connect } from 'node:http2';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { FairPool } from '@quorate/api/internal';
+import { FairPool } from '@quorate/api';
 import { type StandInHandler as WatchHandler, standInWatch } from '@quorate/api/testing';
 import { type ClientDuplexStream, type StatusObject, status } from '@grpc/grpc-js';
 import { WatchRequest, WatchResponse, watchService } from '@quorate/protocol';

@@ -1,4 +1,4 @@
-import { type FairPool, Reservation, type WatchPiece } from '@quorate/api/internal';
+import { type FairPool, Reservation, type WatchPiece } from '@quorate/api';
 import type { ServerCall } from '@quorate/grpc/server';
 
 /**

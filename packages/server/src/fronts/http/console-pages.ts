@@ -1,5 +1,5 @@
 import type { ConsoleFile } from '@quorate/console';
-import { codeOf } from '@quorate/protocol/internal/realms';
+import { codeOf } from '@quorate/protocol/realms';
 import type { FrontContext } from '../front.ts';
 import { type Answer, json } from './answer.ts';
 import { memberOrigins } from './member-origins.ts';
@@ -22,7 +22,7 @@ function contentSecurityPolicy(origins: readonly string[]): string {
   ].join('; ');
 }
 
-export const consolePath = '/console/';
+const consolePath = '/console/';
 
 /**
  * Serves the console at `/console/`. Its files are the same for everybody and contain no data, so they need no login:

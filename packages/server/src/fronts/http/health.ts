@@ -1,13 +1,14 @@
 import {
   alarmName,
+  awaitServedVersion,
   type HealthCounts,
   hungDiskProblem,
   type Member,
   type ReadyGate,
-} from '@quorate/api/internal';
+} from '@quorate/api';
 import { thisMember } from '@quorate/kv';
 import { AlarmType, RangeRequest } from '@quorate/protocol';
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { messageOf } from '@quorate/protocol/realms';
 import { isVoter } from '@quorate/raft';
 import type { Clock } from '@quorate/replica';
 import { type Answer, json, plainText } from './answer.ts';
@@ -34,7 +35,7 @@ type Check = (options: HealthOptions) => Promise<void>;
  * etcd's probes with etcd's checks, plus the check `disk`. `/livez` checks whether the process works, `/readyz` whether
  * it can serve.
  */
-export const probes: Readonly<Record<string, readonly (readonly [string, Check])[]>> = {
+const probes: Readonly<Record<string, readonly (readonly [string, Check])[]>> = {
   '/livez': [
     ['serializable_read', serializableRead],
     ['disk', diskAnswers],
@@ -122,7 +123,9 @@ async function serializableRead({ member }: HealthOptions): Promise<void> {
 async function linearizableRead(options: HealthOptions): Promise<void> {
   const { member, clock, gate, timeoutMaxMs } = options;
   const timeoutMs = gate.isClosed ? startingTimeoutMs : timeoutMaxMs;
-  await member.linearize({ deadlineMs: clock.monotonicMs() + timeoutMs });
+  const call = { deadlineMs: clock.monotonicMs() + timeoutMs };
+  await awaitServedVersion(member, call);
+  await member.linearize(call);
   await serializableRead(options);
 }
 

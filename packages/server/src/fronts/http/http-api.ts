@@ -1,4 +1,4 @@
-import { etcdVersion, isPathOfKeys } from '@quorate/api/internal';
+import { etcdVersion, isPathOfKeys } from '@quorate/api';
 import type { Gateway } from '../gateway/gateway.ts';
 import type { Front, FrontContext } from '../front.ts';
 import type { PlainApi } from '../plain/plain-api.ts';
@@ -11,7 +11,7 @@ import { answerHealth, answerProbe, isProbe } from './health.ts';
 import type { HttpRequest, HttpResponse } from '../http-messages.ts';
 
 /** The paths that belong neither to the gateway, nor to the console, nor to the probes. */
-export const plainPaths: readonly string[] = ['/version', '/health', '/metrics'];
+const plainPaths: readonly string[] = ['/version', '/health', '/metrics'];
 
 const notGrpc = json(415, {
   error: 'unsupported media type',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { test } from 'node:test';
-import { FairPool, Reservation } from '@quorate/api/internal';
+import { FairPool, Reservation } from '@quorate/api';
 import { RecordingLogger } from '@quorate/api/testing';
 import { ManualClock } from '@quorate/replica/testing';
 import { idleMaxMs, idleMinMs } from '../../network/listen/idle-connections.ts';

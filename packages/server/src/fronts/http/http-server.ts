@@ -1,7 +1,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import type { HttpExchange } from '@quorate/grpc/internal';
+import type { HttpExchange } from '@quorate/grpc';
 import type { Clock, Logger } from '@quorate/replica';
 import type { Front } from '../front.ts';
 import { Http2Response, type HttpRequest, type HttpResponse } from '../http-messages.ts';

@@ -1,4 +1,4 @@
-import { type IncomingCall, toApiError, withUnknownOutcome } from '@quorate/api/internal';
+import { type IncomingCall, toApiError, withUnknownOutcome } from '@quorate/api';
 import type { Clock } from '@quorate/replica';
 import type {
   ArithmeticCommand,

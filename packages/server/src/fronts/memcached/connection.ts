@@ -1,8 +1,9 @@
 import type { Socket } from 'node:net';
-import { type IncomingCall, Reservation, toApiError } from '@quorate/api/internal';
+import { type IncomingCall, Reservation, toApiError } from '@quorate/api';
 import { StoreError } from '@quorate/kv';
 import type { Author } from '@quorate/protocol';
 import type { CancelSignal, Timer } from '@quorate/replica';
+import { remoteOf } from '../../network/listen/refusal-log.ts';
 import { carryCertifiedName, certifiedNameOf } from '../../network/tls/certified-name.ts';
 import type { Command, StorageCommand } from './command.ts';
 import { type ItemCommand, failure } from './command-executor.ts';
@@ -22,6 +23,18 @@ const commandTimeoutMs = 10_000;
 const loginMaxBytes = 1_024;
 /** A connection may buffer this much of an incomplete command without reserving memory. */
 const freeBytes = 64 * 1024;
+
+/** Why a connection is closed, by its first byte. Read as text, such a request hangs, and lines in its data run as commands. */
+const foreignProtocols: ReadonlyMap<number | undefined, string> = new Map([
+  [
+    0x80,
+    "memcached's binary protocol is not supported; set the client to the text protocol (for PHP's sessions, memcached.sess_binary_protocol = Off)",
+  ],
+  [
+    0x16,
+    'it began a TLS handshake on a memcached:// port; turn off TLS in the client, or listen at memcacheds://',
+  ],
+]);
 
 /** A command is executed even if its client closes the connection right after it. */
 const neverCancelled: CancelSignal = {
@@ -48,6 +61,7 @@ export class Connection implements IncomingCall {
   /** A parsed command that did not fit into the previous wave. */
   #next: Command | null = null;
   #timer: Timer | null = null;
+  #hasRead = false;
   #isBusy = false;
   #isStopping = false;
 
@@ -120,8 +134,14 @@ export class Connection implements IncomingCall {
   #read(): Buffer | null {
     if (this.#isStopping || this.#socket.writableEnded) return null;
     const bytes = this.#socket.read() as Buffer | null;
-    if (bytes !== null) this.#service.statistics.add('bytes_read', bytes.length);
-    return bytes;
+    if (bytes === null) return null;
+    this.#service.statistics.add('bytes_read', bytes.length);
+    const refusal = this.#hasRead ? undefined : foreignProtocols.get(bytes[0]);
+    this.#hasRead = true;
+    if (refusal === undefined) return bytes;
+    this.#service.refusals.add(remoteOf(this.#socket), refusal);
+    this.#isStopping = true;
+    return null;
   }
 
   /** Returns false if there is no complete command, or if the connection ends. */

@@ -1,4 +1,4 @@
-import { ApiError } from '@quorate/api/internal';
+import { ApiError } from '@quorate/api';
 import { StoreError } from '@quorate/kv';
 import {
   Compare,

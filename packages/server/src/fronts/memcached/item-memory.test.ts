@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { FairPool } from '@quorate/api/internal';
+import { FairPool } from '@quorate/api';
 import { ItemMemory } from './item-memory.ts';
 
 const itemBytes = 10_000;

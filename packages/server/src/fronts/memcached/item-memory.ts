@@ -1,5 +1,5 @@
-import { type Connection, type FairPool, replicaFailure, Reservation } from '@quorate/api/internal';
-import { Rotation } from '@quorate/replica/internal';
+import { type Connection, type FairPool, replicaFailure, Reservation } from '@quorate/api';
+import { Rotation } from '@quorate/replica';
 
 /** A change of an item up to this size needs no turn. */
 const smallMaxBytes = 4 * 1024;

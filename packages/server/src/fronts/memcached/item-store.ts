@@ -9,9 +9,8 @@ import {
   type SlowRequests,
   toApiError,
   withUnknownOutcome,
-} from '@quorate/api/internal';
+} from '@quorate/api';
 import { type KeyRange, type SlicedRead, StoreError, toBytes, toKeyRange } from '@quorate/kv';
-import { extensionOperationsVersion } from '@quorate/kv/internal';
 import {
   Compare,
   Compare_CompareResult as Comparison,
@@ -37,7 +36,7 @@ import { KeyTurns } from './key-turns.ts';
 import { SharedLeases } from './shared-leases.ts';
 
 export type ItemStoreOptions = {
-  readonly member: Pick<Member, 'linearize' | 'clock' | 'leases' | 'readTurns' | 'clusterVersion'>;
+  readonly member: Pick<Member, 'linearize' | 'clock' | 'leases' | 'readTurns'>;
   /** The methods of the API, by path. */
   readonly methods: ReadonlyMap<string, ApiMethod>;
   /** The memory pool that clients share. A connection is charged for the items that its commands hold. */
@@ -168,7 +167,6 @@ export class ItemStore {
 
   /** Returns the content before the increment, or null if the item must be compared and swapped. */
   async #increment(key: string, deltas: readonly bigint[], call: IncomingCall): Promise<Item | null> {
-    if (this.#options.member.clusterVersion.current < extensionOperationsVersion) return null;
     const found = await this.read(key, call);
     const before = await incrementItem(this.#keyOf(key), found, deltas, async (request) =>
       this.#call(txn, request, call),

@@ -1,4 +1,4 @@
-import { replicaFailure } from '@quorate/api/internal';
+import { replicaFailure } from '@quorate/api';
 
 /**
  * The maximum number of running and waiting changes per key. Further changes would wait longer than their clients do.

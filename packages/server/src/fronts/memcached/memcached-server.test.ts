@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { SlowRequests } from '@quorate/api/internal';
+import { SlowRequests } from '@quorate/api';
 import { RecordingLogger } from '@quorate/api/testing';
 import { ReplicaError } from '@quorate/replica';
 import { ManualClock } from '@quorate/replica/testing';
@@ -38,6 +38,27 @@ describe('a client of memcached', () => {
     const replies = await client.ask(commands.map((command) => `${command}\r\n`).join(''));
     const found = (value: string): string => `VALUE a 0 ${value.length}\r\n${value}\r\nEND\r\n`;
     assert.equal(replies, `STORED\r\n${found('1')}2\r\nSTORED\r\n${found('20')}DELETED\r\nEND\r\n`);
+  });
+
+  test('a binary request or a TLS handshake is closed at its first byte, and no line in it runs', async () => {
+    await client.ask('set motd 0 0 1\r\n1\r\n');
+    for (const [bytes, reason] of [
+      ['\x80', /binary protocol.*sess_binary_protocol/],
+      ['\x80\x01\0\0\r\ndelete motd\r\n', /binary protocol/],
+      ['\x16\x03\x01', /TLS handshake/],
+    ] as const) {
+      const foreign = await cache.connect();
+      foreign.send(bytes);
+      assert.equal(await foreign.until('\n'), '(closed)');
+      assert.match(cache.frontend.logger.lines.pop() ?? '', reason);
+    }
+    assert.equal(await client.ask('get motd\r\n'), 'VALUE motd 0 1\r\n1\r\nEND\r\n');
+  });
+
+  test('data may begin with the first byte of a binary request', async () => {
+    client.send('mn\r\nset a 0 0 1\r\n');
+    await client.until('MN\r\n');
+    assert.equal(await client.ask('\x80\r\n'), 'STORED\r\n');
   });
 
   test('commands that use different items run at the same time, and share one read of the log', async () => {

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
-import type { FairPool } from '@quorate/api/internal';
+import type { FairPool } from '@quorate/api';
+import { RefusalLog } from '../../network/listen/refusal-log.ts';
 import { admitConnection, type Front, type FrontContext } from '../front.ts';
 import { CommandExecutor } from './command-executor.ts';
 import { Connection } from './connection.ts';
@@ -55,6 +56,7 @@ export class MemcachedServer implements Front {
       valueMaxBytes,
       clock,
       logger,
+      refusals: new RefusalLog(clock, logger),
     };
   }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { ApiMethod, IncomingCall, Tokens } from '@quorate/api/internal';
+import type { ApiMethod, IncomingCall, Tokens } from '@quorate/api';
 import { AuthenticateRequest, type AuthenticateResponse, type Author, authService } from '@quorate/protocol';
 
 /**

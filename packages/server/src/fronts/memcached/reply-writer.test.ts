@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
-import { FairPool } from '@quorate/api/internal';
+import { FairPool } from '@quorate/api';
 import { ManualClock } from '@quorate/replica/testing';
 import { ReplyWriter } from './reply-writer.ts';
 import { Statistics } from './statistics.ts';

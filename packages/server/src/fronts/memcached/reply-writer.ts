@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import type { Connection } from '@quorate/api/internal';
+import type { Connection } from '@quorate/api';
 import type { Answer } from './command-executor.ts';
 import type { Service } from './service.ts';
 

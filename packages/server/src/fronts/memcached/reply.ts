@@ -1,4 +1,4 @@
-import { ApiError, authErrors, replicaErrors, storeErrors } from '@quorate/api/internal';
+import { ApiError, authErrors, replicaErrors, storeErrors } from '@quorate/api';
 import type { MetaReply } from './command.ts';
 
 /** What a meta command may ask to learn about an item. */
@@ -46,10 +46,13 @@ function wordFor(flag: string, key: string, { size, flags, cas, ttl, isInUse }: 
 /** The reply of memcached to a client that has not logged in. */
 export const unauthenticated = 'CLIENT_ERROR unauthenticated';
 
+/** Clients recognize a full cache by the start of this line. */
+const outOfMemory = 'SERVER_ERROR out of memory storing object';
+
 /** Maps error messages, which are the same in all protocols, to memcached's replies. */
 const knownReplies: ReadonlyMap<string, string> = new Map([
   [replicaErrors['request-too-large'].message, 'SERVER_ERROR object too large for cache'],
-  [storeErrors['no-space'].message, 'SERVER_ERROR out of memory storing object'],
+  [storeErrors['no-space'].message, outOfMemory],
   [storeErrors['permission-denied'].message, 'CLIENT_ERROR permission denied'],
   [storeErrors['auth-revision-old'].message, unauthenticated],
   [authErrors['not-logged-in'].message, unauthenticated],
@@ -59,6 +62,8 @@ const knownReplies: ReadonlyMap<string, string> = new Map([
 export function errorLine(error: ApiError): string {
   const known = knownReplies.get(error.message);
   if (known !== undefined) return known;
-  const text = error.message.replaceAll(/[\r\n]/g, ' ');
+  // A reply has one character for each byte.
+  const text = Buffer.from(error.message.replaceAll(/[\r\n]/g, ' ')).toString('latin1');
+  if (text.startsWith(storeErrors['quota-exceeded'].message)) return `${outOfMemory}; ${text}`;
   return `SERVER_ERROR ${text}${error.outcome === 'unknown' ? '; the command may have taken effect' : ''}`;
 }

@@ -1,4 +1,4 @@
-import { ApiError, type IncomingCall, type Member, toApiError } from '@quorate/api/internal';
+import { ApiError, type IncomingCall, type Member, toApiError } from '@quorate/api';
 import type { Clock } from '@quorate/replica';
 import type { Command } from './command.ts';
 import { type Answer, failure } from './command-executor.ts';

@@ -1,5 +1,6 @@
-import type { ApiMethod, FairPool, Member, Tokens } from '@quorate/api/internal';
+import type { ApiMethod, FairPool, Member, Tokens } from '@quorate/api';
 import type { Clock, Logger } from '@quorate/replica';
+import type { RefusalLog } from '../../network/listen/refusal-log.ts';
 import type { CommandExecutor } from './command-executor.ts';
 import type { ItemStore } from './item-store.ts';
 import type { ServerCommands } from './server-commands.ts';
@@ -20,4 +21,5 @@ export type Service = {
   readonly valueMaxBytes: number;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly refusals: RefusalLog;
 };

@@ -1,4 +1,4 @@
-import { type Member, toApiError } from '@quorate/api/internal';
+import { type Member, toApiError } from '@quorate/api';
 import { thisMember } from '@quorate/kv';
 import type { Timer } from '@quorate/replica';
 

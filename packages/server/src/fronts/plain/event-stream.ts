@@ -1,4 +1,4 @@
-import { endsWithEmptyLine } from '@quorate/api/internal';
+import { endsWithEmptyLine } from '@quorate/api';
 import type { Clock } from '@quorate/replica';
 import { writePiece } from '../gateway/answer-writer.ts';
 import type { HttpResponse } from '../http-messages.ts';

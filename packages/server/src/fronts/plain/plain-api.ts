@@ -6,7 +6,7 @@ import {
   Reservation,
   toApiError,
   type ProposalOrder,
-} from '@quorate/api/internal';
+} from '@quorate/api';
 import type { FrontContext } from '../front.ts';
 import { writeAnswer } from '../gateway/answer-writer.ts';
 import { HttpCall } from '../gateway/http-call.ts';

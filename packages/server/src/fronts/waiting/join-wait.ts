@@ -1,5 +1,5 @@
-import { ApiError, type IncomingCall, replicaFailure } from '@quorate/api/internal';
-import { notJoinedMessage } from '@quorate/protocol/internal/findings';
+import { ApiError, type IncomingCall, replicaFailure } from '@quorate/api';
+import { notJoinedMessage } from '@quorate/text/findings';
 import type { Clock } from '@quorate/replica';
 
 type CancelSignal = IncomingCall['signal'];

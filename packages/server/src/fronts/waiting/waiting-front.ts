@@ -8,14 +8,14 @@ import {
   type IncomingCall,
   methodDescriptions,
   passingFailureAnswer,
-} from '@quorate/api/internal';
+} from '@quorate/api';
 import {
   clusterService,
   diagnosticsService,
   healthService,
   maintenanceService,
   type MethodDescription,
-} from '@quorate/protocol/internal';
+} from '@quorate/protocol';
 import type { Clock, Logger } from '@quorate/replica';
 import { ConnectionPool } from '../connection-pool.ts';
 import type { Front } from '../front.ts';

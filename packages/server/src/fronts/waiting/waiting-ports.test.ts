@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { test } from 'node:test';
-import { type ApiMethod, FairPool } from '@quorate/api/internal';
+import { type ApiMethod, FairPool } from '@quorate/api';
 import { RecordingLogger } from '@quorate/api/testing';
 import { kvService, PutRequest, PutResponse } from '@quorate/protocol';
 import { ManualClock } from '@quorate/replica/testing';

@@ -1,6 +1,6 @@
-import { type BackedUpMember, openBackup } from '@quorate/api/internal';
-import { nameOfPart, saveBackup } from '@quorate/backup/internal/files';
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { type BackedUpMember, openBackup } from '@quorate/api';
+import { nameOfPart, saveBackup } from '@quorate/backup/files';
+import { messageOf } from '@quorate/protocol/realms';
 import type { Clock, Logger, Timer } from '@quorate/replica';
 import type { FileSystem } from '@quorate/storage';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { newChainName, objectName } from '@quorate/backup/internal';
+import { newChainName, objectName } from '@quorate/backup';
 import { MemoryBucket } from '@quorate/backup/testing';
 import { ManualClock } from '@quorate/replica/testing';
 import { BackupSizeMeter } from './backup-size-meter.ts';

@@ -1,6 +1,6 @@
-import { type Bucket, parseObjectName } from '@quorate/backup/internal';
+import { type Bucket, parseObjectName } from '@quorate/backup';
 import type { BackupSize } from '@quorate/protocol';
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { messageOf } from '@quorate/protocol/realms';
 import type { Clock } from '@quorate/replica';
 
 const pauseMinMs = 10_000;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, test } from 'node:test';
-import { openBackup } from '@quorate/api/internal';
+import { openBackup } from '@quorate/api';
 import { SoloMember } from '@quorate/api/testing';
-import { openBackupFile, saveBackup } from '@quorate/backup/internal/files';
+import { openBackupFile, saveBackup } from '@quorate/backup/files';
 import { encodeCommand, MemoryEngine, Store, summarizeSnapshot } from '@quorate/kv';
 import { DyingThread } from '@quorate/kv/testing';
 import { AuthUserAddRequest, PutRequest } from '@quorate/protocol';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { convertEtcdFile, summarizeEtcdFile } from '@quorate/backup/internal/files';
+import { convertEtcdFile, summarizeEtcdFile } from '@quorate/backup/files';
 import { diskWith, realSnapshot } from '@quorate/backup/testing';
 import { summarizeSnapshot } from '@quorate/kv';
 import { seededRandom } from '@quorate/raft/testing';
@@ -39,7 +39,8 @@ test('initial members get the same bytes, from a snapshot of etcd or its data di
     '/saved': snapshot,
     '/etcd/member/snap/db': snapshot.subarray(0, -32),
   });
-  const { etcd, clusterId, ...summary } = await restore(fileSystem, '/saved', 'n1');
+  const { etcd, clusterId, bumpRevision, ...summary } = await restore(fileSystem, '/saved', 'n1');
+  assert.equal(bumpRevision, 0);
   assert.equal(etcd?.hashKv, 1_111_618_204);
   assert.equal((await restore(fileSystem, '/etcd', 'n2')).clusterId, clusterId);
   const written = await writtenBy(fileSystem, 'n1');

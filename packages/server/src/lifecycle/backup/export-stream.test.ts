@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LockoutError } from '@quorate/backup/internal/etcd-export';
+import { LockoutError } from '@quorate/backup/etcd-export';
 import { silentLogger } from '@quorate/replica/testing';
 import { streamEtcdDatabase } from './export-stream.ts';
 

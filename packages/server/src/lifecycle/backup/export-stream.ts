@@ -1,5 +1,5 @@
-import { ApiError } from '@quorate/api/internal';
-import { etcdDatabasePages, LockoutError } from '@quorate/backup/internal/etcd-export';
+import { ApiError } from '@quorate/api';
+import { etcdDatabasePages, LockoutError } from '@quorate/backup/etcd-export';
 import type { Logger } from '@quorate/replica';
 
 /** Streams the content as an etcd database. Rejects with an ApiError if nobody could administer the restored etcd. */

@@ -1,22 +1,21 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setImmediate as nextIteration } from 'node:timers/promises';
-import { timelineRecordName, newChainName, objectName, recordName } from '@quorate/backup/internal';
-import { createSealer } from '@quorate/backup/internal/node';
+import { timelineRecordName, newChainName, objectName, recordName } from '@quorate/backup';
+import { createSealer } from '@quorate/backup/node';
 import { MemoryBucket } from '@quorate/backup/testing';
 import { MemoryEngine, Store } from '@quorate/kv';
-import type { Replica } from '@quorate/replica';
-import { type BootstrapGuard, defaultStartLimits, runStart } from '@quorate/replica/internal';
+import { type BootstrapGuard, defaultStartLimits, type Replica, runStart } from '@quorate/replica';
 import { ManualClock, silentLogger } from '@quorate/replica/testing';
-import { SnapshotEncoder } from '@quorate/storage';
+import { type Identity, SnapshotEncoder } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { bootstrapConfiguration } from '../../configuration/cluster-identity.ts';
 import { parseConfiguration } from '../../configuration/parse-configuration.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
+import { refuseOlderHistory } from '../joining/refuse-older-history.ts';
 import { guardBackups } from './guard-backups.ts';
 
 const sealer = createSealer(null);
@@ -80,10 +79,10 @@ class Site {
       clock: this.clock,
       logger: silentLogger,
     };
-    const { kind, code, reason } = await runStart(
-      { ...settings, waitsForBackup: ids.waitForBackup },
-      { ...host, onWaiting: (text) => void this.reasons.push(text) },
-    );
+    const { kind, code, reason } = await runStart(settings, {
+      ...host,
+      onWaiting: (text) => void this.reasons.push(text),
+    });
     return kind === 'bootstrap' ? null : { code, message: String(reason) };
   }
 
@@ -106,7 +105,12 @@ function member({ clusterId, members }: ServerConfiguration, identity: object): 
   const status = { clusterId, historyId: 0xbn, configuration: bootstrapConfiguration(members) };
   const store = Store.open(new MemoryEngine());
   const staleAlarm = { report: () => {} };
-  return { status: () => status, directory: { identity }, store, staleAlarm } as unknown as Replica;
+  const directory = {
+    identity,
+    changeIdentity: async (change: (current: object) => object) =>
+      void (directory.identity = change(directory.identity)),
+  };
+  return { status: () => status, directory, store, staleAlarm } as unknown as Replica;
 }
 
 /** The descriptions of the alarms that a guard raises in a new cluster, until it has found a backup. */
@@ -134,7 +138,7 @@ test('a backup of these initial members refuses the start, and names both ways o
   assert.equal(error?.code, 'backup-exists');
   assert.match(
     error.message,
-    /revision 7 .* run "quorate backup restore memory:\/\/bucket --name a --data-dir '\/my data' --initial-cluster a=\S+,c=\S+ --initial-cluster-token t --backup-key-file \/k --bump-revision 1000000".* --start-empty$/,
+    /revision 7 .* run "quorate backup restore memory:\/\/bucket --name a --data-dir '\/my data' --initial-cluster a=\S+,c=\S+ --initial-cluster-token t --backup-key-file \/k".* --start-empty$/,
   );
   assert.equal(await site.objection({ ...initialMembers, startEmpty: true }), undefined);
 });
@@ -190,33 +194,35 @@ test('a bucket that answers is waited for, however long the search takes', async
   assert.match(site.reasons.join(), /^must see whether memory:\/\/bucket has a backup/);
 });
 
-for (const [flag, downMs, isFound] of [
-  ['--wait-for-backup=false', 15_000, true],
-  ['--wait-for-backup=false', 25_000, false],
-  ['--wait-for-backup', 120_000, true],
-] as const) {
-  test(`with ${flag}, a bucket that is down for ${downMs} ms is ${isFound ? 'searched' : 'given up'}`, async () => {
+for (const hasBackup of [true, false]) {
+  test(`a member waits for a bucket that is down, and then ${hasBackup ? 'refuses' : 'bootstraps'}`, async () => {
     const site = new Site();
-    await site.add(configure('a'));
+    if (hasBackup) await site.add(configure('a'));
     site.bucket.isDown = true;
-    site.clock.setTimer(downMs, () => (site.bucket.isDown = false));
-    const objection = await site.finish(site.objection(configure('a', flag)));
-    assert.equal(objection !== undefined, isFound);
-    assert.match(site.reasons[0] ?? '', /is down$/);
+    site.clock.setTimer(600_000, () => (site.bucket.isDown = false));
+    const objection = await site.finish(site.objection(configure('a')));
+    assert.deepEqual([objection !== undefined, site.bucket.isDown], [hasBackup, false]);
+    assert.match(site.reasons[0] ?? '', /is down\. .* once with --start-empty$/);
   });
 }
+
+test('with start-empty, a member does not wait for its bucket', async () => {
+  const site = new Site();
+  site.bucket.isDown = true;
+  assert.equal(await site.objection(configure('a', '--start-empty')), undefined);
+});
 
 test('a backup that is found late raises the alarm, unless release 0.4.0 has bootstrapped the cluster', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'quorate-'));
   const site = new Site();
   const initialMembers = configure('a', `--data-dir=${folder.path}`);
-  await site.add(initialMembers);
-  site.bucket.isDown = true;
+  Object.assign(site.bucket, { url: 'file:///backups' });
+  await site.clock.advance(10);
   const first = site.guard(initialMembers);
   await site.finish(site.start(first));
   await first.watch(member(initialMembers, { unpublished: true }));
   first.stop();
-  site.bucket.isDown = false;
+  await site.add(initialMembers);
   const [description] = await alarmsOf(site, site.guard(initialMembers), member(initialMembers, {}));
   assert.match(
     description ?? '',
@@ -232,23 +238,17 @@ for (const [atStart, url, firstWrite, alarms] of [
   ['answers', 's3://backups', 'after', 0],
   ['answers', 'file:///backups', 'before', 1],
   ['answers', 'file:///backups', 'after', 0],
-  ['is down', 's3://backups', 'before', 1],
-  ['is down', 's3://backups', 'after', 0],
   ['answers before a move to a folder', 's3://backups', 'before', 0],
-  ['answers late', 's3://backups', 'before', 0],
 ] as const) {
   test(`${url} ${atStart}, and then shows writes from ${firstWrite} the bootstrap: ${alarms} alarms`, async () => {
     await using folder = await mkdtempDisposable(join(tmpdir(), 'quorate-'));
     const site = new Site();
     const initialMembers = configure('a', `--data-dir=${folder.path}`);
     const chain = await site.add(initialMembers, { revision: 1 });
-    Object.assign(site.bucket, { url, isDown: /down|late/.test(atStart) });
+    Object.assign(site.bucket, { url });
     const first = site.guard(initialMembers);
     assert.equal(await site.finish(site.start(first)), null);
     await first.watch(member(initialMembers, { unpublished: true }));
-    site.bucket.isDown = false;
-    if (atStart === 'answers late')
-      await site.until(() => !readFileSync(join(folder.path, 'backup-founding'), 'utf8').includes('awaits'));
     first.stop();
     if (atStart.includes('move')) Object.assign(site.bucket, { url: 'file:///other' });
     const wallMs = firstWrite === 'before' ? 5 : site.clock.wallMs();
@@ -260,13 +260,11 @@ for (const [atStart, url, firstWrite, alarms] of [
   });
 }
 
-test('a bucket that hangs lets the member start, and what it has is reported later, until that is accepted', async () => {
+test('a backup that turns up after the bootstrap is reported, until that is accepted', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'quorate-'));
   const site = new Site();
   const initialMembers = configure('a', `--data-dir=${folder.path}`);
   await site.clock.advance(10);
-  const chain = await site.add(initialMembers);
-  site.bucket.delayMs = 3_600_000;
   const first = site.guard(initialMembers);
   assert.equal(await site.finish(site.start(first)), null);
   await first.watch(member(initialMembers, { unpublished: true }));
@@ -274,7 +272,7 @@ test('a bucket that hangs lets the member start, and what it has is reported lat
 
   const restarted = site.guard(initialMembers);
   await restarted.watch(member(initialMembers, {}));
-  site.bucket.delayMs = 0;
+  const chain = await site.add(initialMembers);
   await site.until(() => restarted.concerns().length > 0);
   assert.match(restarted.concerns()[0].text, /began empty beside the backup of an earlier history/);
   // With the cluster's own id, the chain is no earlier one, whatever its timestamp.
@@ -289,4 +287,81 @@ test('a bucket that hangs lets the member start, and what it has is reported lat
     await site.clock.advance(60_000);
     assert.deepEqual([guard.concerns(), site.bucket.calls.list], [[], list]);
   }
+});
+
+/** The identity of a directory that was created without a backup, at `wallMs`. */
+function withoutBackup(
+  { clusterId, memberId }: ServerConfiguration,
+  wallMs: number,
+  more: object = {},
+): Identity {
+  const createdWithout = { options: ['backup-url', 'backup-dir'], wallMs };
+  return { clusterId, memberId, name: 'a', createdWithout, history: { id: 0xbn, index: 3 }, ...more };
+}
+
+for (const [rule, historyId, more, chainMs, isRefused] of [
+  ['has an older history', 0xan, {}, 0, true],
+  ['has another history that began later', 0xan, {}, 60_000, true],
+  ['has a history without an id', null, {}, 0, true],
+  ['has only its own history, from a peer', 0xbn, {}, 0, false],
+  ['is older than a directory without a history id', null, { history: undefined }, 0, true],
+  ['is younger than a directory without a history id', null, { history: undefined }, 60_000, false],
+  ['has the history before a recovery', 0xan, { restoredFrom: [] }, 0, false],
+] as const) {
+  test(`the first backup of a directory ${rule}: it is ${isRefused ? 'refused' : 'opened'}`, async () => {
+    const site = new Site();
+    const initialMembers = configure('abc');
+    const chain = await site.add(initialMembers, { wallMs: chainMs });
+    if (historyId !== null)
+      site.bucket.objects.set(timelineRecordName({ ...chain, historyId }), new Uint8Array(0));
+    const identity = withoutBackup(initialMembers, 10_000, more);
+    const refusal = await site
+      .guard(initialMembers)
+      .searchOlderHistory(identity, defaultStartLimits, undefined);
+    assert.equal(refusal !== null, isRefused);
+  });
+}
+
+for (const [trouble, state] of [
+  ['fails', { isDown: true }],
+  ['is silent', { delayMs: 3_600_000 }],
+  ['is slow', { delayMs: 14_000 }],
+] as const) {
+  test(`a directory starts although its first backup ${trouble}, and an older history there only fails doctor`, async () => {
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'quorate-'));
+    const site = new Site();
+    const initialMembers = configure('a', `--data-dir=${folder.path}`);
+    await site.add(initialMembers);
+    Object.assign(site.bucket, { url: 'file:///backups', ...state });
+    const replica = member(initialMembers, withoutBackup(initialMembers, 10));
+    const search = async (guard: BootstrapGuard) =>
+      site.finish(guard.searchOlderHistory(replica.directory.identity, defaultStartLimits, undefined));
+    const first = site.guard(initialMembers);
+    assert.equal(await search(first), null);
+    await first.watch(replica);
+    first.stop();
+    assert.deepEqual(replica.directory.identity.createdWithout.options, ['backup-dir']);
+
+    Object.assign(site.bucket, { isDown: false, delayMs: 0 });
+    const restarted = site.guard(initialMembers);
+    assert.equal(await search(restarted), null);
+    assert.deepEqual(await alarmsOf(site, restarted, replica), []);
+    assert.match(restarted.concerns()[0].text, /began empty beside the backup of an earlier history/);
+  });
+}
+
+test('a start that is cancelled during the search of its first backup settles nothing', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'quorate-'));
+  const site = new Site();
+  const initialMembers = configure('a', `--data-dir=${folder.path}`);
+  site.bucket.isDown = true;
+  const identity = withoutBackup(initialMembers, 10);
+  const [bootstrapGuard, cancel] = [site.guard(initialMembers), new AbortController()];
+  site.clock.setTimer(2_000, () => cancel.abort());
+  const start = refuseOlderHistory(identity, { bootstrapGuard, signal: cancel.signal });
+  await site.finish(assert.rejects(start, { code: 'start-cancelled' }));
+  const replica = member(initialMembers, identity);
+  await bootstrapGuard.watch(replica);
+  bootstrapGuard.stop();
+  assert.deepEqual(replica.directory.identity, identity);
 });

@@ -1,4 +1,4 @@
-import { BootstrapGuard, type BootstrapGuardOptions } from '@quorate/replica/internal';
+import { BootstrapGuard, type BootstrapGuardOptions } from '@quorate/replica';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import { restoreStep } from './restore-advice.ts';
 import { searchFolder } from './search-folder.ts';
@@ -20,7 +20,7 @@ export function guardBackups(options: GuardOptions): BootstrapGuard {
       source === null
         ? undefined
         : { option: 'backup-dir', source, search: async (query) => searchFolder(fileSystem, source, query) },
-    startsEmpty: configuration.startEmpty === true,
+    startsEmpty: configuration.startEmpty,
     bootstrapId: discovery === null && initialCluster.some((one) => one.name === name) ? clusterId : null,
     restoreStep: async (backup) => restoreStep(backup, await initialMembers()),
   });

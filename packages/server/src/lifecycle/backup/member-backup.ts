@@ -1,14 +1,14 @@
-import { BackupError, BucketError, chainStartMs, clusterPrefix } from '@quorate/backup/internal';
-import { createSealer, keyIdOf, openBucket, readBackupKey } from '@quorate/backup/internal/node';
+import { BackupError, BucketError, chainStartMs, clusterPrefix } from '@quorate/backup';
+import { createSealer, keyIdOf, openBucket, readBackupKey } from '@quorate/backup/node';
 import type { BackupMoment, BackupState } from '@quorate/protocol';
 import type { BackupOptions, BackupStatus, Clock, Logger } from '@quorate/replica';
-import type { StoreOwner } from '@quorate/storage/internal/owner';
+import type { StoreOwner } from '@quorate/storage/owner';
 import type { ContinuousBackup } from '../../configuration/continuous-backup.ts';
 import { formatDuration } from '../../configuration/duration.ts';
 import { ServerError } from '../../server-error.ts';
 import { BackupSizeMeter } from './backup-size-meter.ts';
 
-export { loadBucketCode } from '@quorate/backup/internal/node';
+export { loadBucketCode } from '@quorate/backup/node';
 
 /** The continuous backup of a member. */
 export type MemberBackup = {
@@ -31,7 +31,7 @@ export async function openMemberBackup(
   owner: StoreOwner | null = null,
 ): Promise<MemberBackup> {
   const { retentionMs, uploadIntervalMs } = configured;
-  const limits = uploadIntervalMs === undefined ? {} : { segmentEveryMs: uploadIntervalMs };
+  const limits = { segmentEveryMs: uploadIntervalMs };
   const { bucket, key } = await openParts(configured, owner);
   const { url } = bucket;
   const keyId = key === null ? '' : keyIdOf(key).toString('hex');
@@ -56,6 +56,14 @@ export async function openMemberBackup(
     },
     createSizeMeter: (clock) => new BackupSizeMeter(bucket, clock),
   };
+}
+
+/** Like `openMemberBackup`, for a process that only reads the backup. */
+export async function openForReading(
+  configured: ContinuousBackup,
+): Promise<Pick<BackupOptions, 'bucket' | 'sealer'>> {
+  const { bucket, key } = await openParts(configured, null);
+  return { bucket, sealer: createSealer(key) };
 }
 
 async function openParts({ url, keyFile, bucket }: ContinuousBackup, owner: StoreOwner | null) {

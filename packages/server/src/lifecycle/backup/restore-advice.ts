@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
-import { type Advice, advice } from '@quorate/protocol/internal';
-import type { OwnBackup } from '@quorate/replica/internal';
+import { type Advice, advice } from '@quorate/text';
+import type { OwnBackup } from '@quorate/replica';
 import { options } from '../../configuration/options.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 

@@ -1,6 +1,5 @@
-import { openSource } from '@quorate/backup/internal/source';
-import type { FileSystem } from '@quorate/storage';
-import { plainPath } from '@quorate/storage/internal';
+import { openSource } from '@quorate/backup/source';
+import { type FileSystem, plainPath } from '@quorate/storage';
 import { diskOfStore } from '../../platform/disk-of-store.ts';
 import { createDirectory, type InitialMemberOptions, type RestoredBackup } from '../restore.ts';
 

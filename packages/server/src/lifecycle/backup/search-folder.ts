@@ -1,13 +1,8 @@
 import { resolve } from 'node:path';
-import { listIfDirectory, openBackupFile, readFileHead } from '@quorate/backup/internal/files';
+import { listIfDirectory, openBackupFile, readFileHead } from '@quorate/backup/files';
 import { type FileSystem, StorageError } from '@quorate/storage';
 import { madeAt } from './backup-schedule.ts';
-import {
-  emptyRevision,
-  isOfInitialMembers,
-  type OwnBackup,
-  type BackupQuery,
-} from '@quorate/replica/internal';
+import { emptyRevision, isOfInitialMembers, type OwnBackup, type BackupQuery } from '@quorate/replica';
 
 /** A snapshot of the initial members' cluster. `historyId` is undefined below cluster version 5. */
 type Found = { readonly backup: OwnBackup; readonly historyId: bigint | undefined };
@@ -27,24 +22,6 @@ export async function searchFolder(
   return null;
 }
 
-/**
- * Like `searchFolder`, but finds only a snapshot whose history id proves that it is from another timeline. Finds
- * nothing if the running timeline already has a snapshot in the folder.
- */
-export async function searchOlderHistory(
-  fileSystem: FileSystem,
-  directory: string,
-  { running, ...search }: BackupQuery,
-): Promise<OwnBackup | null> {
-  let older: OwnBackup | null = null;
-  for await (const { backup, historyId } of snapshotsIn(fileSystem, directory, search)) {
-    if (historyId === undefined) continue;
-    if (historyId === running?.historyId) return null;
-    if (backup.revision > emptyRevision) older ??= backup;
-  }
-  return older;
-}
-
 /** Yields the snapshots of the initial members' cluster, the newest first. */
 async function* snapshotsIn(
   fileSystem: FileSystem,
@@ -60,7 +37,6 @@ async function* snapshotsIn(
     .toSorted((a, b) => (b.madeMs ?? 0) - (a.madeMs ?? 0));
   for (const { name } of files) {
     signal.throwIfAborted();
-    search.answered?.();
     const found = await examine(fileSystem, resolve(directory, name), search);
     if (found !== null) yield found;
   }

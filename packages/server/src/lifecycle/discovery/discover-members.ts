@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { advice, setting, type Wording } from '@quorate/protocol/internal';
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { advice, setting, type Wording } from '@quorate/text';
+import { messageOf } from '@quorate/protocol/realms';
 import type { Clock } from '@quorate/replica';
 import { clusterIdentity } from '../../configuration/cluster-identity.ts';
 import { MalformedValue } from '../../configuration/configuration-error.ts';

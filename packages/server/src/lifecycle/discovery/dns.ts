@@ -1,5 +1,5 @@
 import { lookup, Resolver } from 'node:dns/promises';
-import { codeOf } from '@quorate/protocol/internal/realms';
+import { codeOf } from '@quorate/protocol/realms';
 
 /** The address of a service in an SRV record (RFC 2782). The host may have a trailing dot. */
 export type ServiceRecord = { readonly host: string; readonly port: number };

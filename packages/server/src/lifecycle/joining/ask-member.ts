@@ -1,7 +1,6 @@
-import { adviceOf } from '@quorate/protocol/internal';
-import { isError } from '@quorate/protocol/internal/realms';
-import type { Clock, Logger } from '@quorate/replica';
-import type { Asked } from '@quorate/replica/internal';
+import { adviceOf } from '@quorate/text';
+import { isError } from '@quorate/protocol/realms';
+import type { Asked, Clock, Logger } from '@quorate/replica';
 import { ForeignCertificate, inquire } from '../../network/peer/inquiry.ts';
 import type { PeerLinks } from '../../network/peer/peer-links.ts';
 

@@ -3,7 +3,8 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { after, describe, test } from 'node:test';
 import { RecordingLogger } from '@quorate/api/testing';
 import { type Configuration, type MemberAddress, type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
-import { BootstrapGuard } from '@quorate/replica/internal';
+import { BootstrapGuard } from '@quorate/replica';
+import { completeConfiguration } from '../../configuration/server-configuration.ts';
 import { clusterIdentity, bootstrapConfiguration } from '../../configuration/cluster-identity.ts';
 import type { InitialMember } from '../../configuration/initial-members.ts';
 import { encodeFrame } from '../../network/peer/frame.ts';
@@ -91,6 +92,7 @@ function position(
   const memberId = members.find(({ peerUrls }) => peerUrls.includes(url))?.id ?? toMemberId(99n);
   return bootstrapOrJoin({
     configuration: {
+      ...completeConfiguration({ initialClusterState: 'auto' }),
       ...{ name, clusterId, memberId, initialCluster: initialMembers, initialAdvertisePeerUrls: [url] },
     },
     peerListener: listener,
@@ -182,7 +184,12 @@ describe('a member without data', () => {
     assert(own !== undefined);
     const options = { clusterId, memberId: own.id, initialCluster: asked };
     const found = await bootstrapOrJoin({
-      configuration: { ...options, name: 'n1', initialAdvertisePeerUrls: [port.url] },
+      configuration: {
+        ...completeConfiguration({ initialClusterState: 'auto' }),
+        ...options,
+        name: 'n1',
+        initialAdvertisePeerUrls: [port.url],
+      },
       peerListener: port.listener,
       links: new PlainLinks(false),
       clock: new SystemClock(),
@@ -347,7 +354,13 @@ describe('a member with the state new', async () => {
     const initialCluster = named(url, other);
     const ids = { clusterId: 1n, memberId: toMemberId(9n), initialClusterState: 'new' } as const;
     const result = bootstrapOrJoin({
-      configuration: { ...ids, name: 'n1', initialCluster, initialAdvertisePeerUrls: [url] },
+      configuration: {
+        ...completeConfiguration({}),
+        ...ids,
+        name: 'n1',
+        initialCluster,
+        initialAdvertisePeerUrls: [url],
+      },
       ...{ peerListener: listener, links: new PlainLinks(false), clock: new SystemClock() },
       ...{ logger: new RecordingLogger(), signal: undefined },
       limits: { retryMs: 1, gatherMs: 0, roundsMax: 5, answerTimeoutMs: 120_000 },

@@ -1,16 +1,17 @@
 import assert from 'node:assert/strict';
-import type { Clock, Logger } from '@quorate/replica';
 import {
   type BootstrapGuard,
+  type Clock,
   defaultStartLimits,
   type Joined,
+  type Logger,
   mustBeAdded,
   runStart,
   type StartLimits,
   type StartOutcome,
   type StartPeers,
   type StartSettings,
-} from '@quorate/replica/internal';
+} from '@quorate/replica';
 import type { Identity } from '@quorate/storage';
 import { tokenHashOf } from '../../configuration/cluster-identity.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
@@ -40,15 +41,16 @@ export type JoiningHooks = {
 export type BootstrapOrJoinOptions = JoiningHooks & {
   readonly configuration: Pick<
     ServerConfiguration,
-    'name' | 'clusterId' | 'memberId' | 'initialCluster' | 'initialAdvertisePeerUrls'
+    | 'name'
+    | 'clusterId'
+    | 'memberId'
+    | 'initialCluster'
+    | 'initialAdvertisePeerUrls'
+    | 'initialClusterState'
+    | 'initialClusterToken'
+    | 'hasGivenToken'
   > &
-    SecretUse &
-    Partial<
-      Pick<
-        ServerConfiguration,
-        'initialClusterState' | 'initialClusterToken' | 'hasGivenToken' | 'waitForBackup'
-      >
-    >;
+    SecretUse;
   /** Set if the directory has data with which the member cannot run. Such a member never bootstraps a cluster. */
   readonly unusable?: { readonly failure: Error; readonly owner: Identity | null };
   /** Awaited before each admission request. If it rejects, that request is not sent. */
@@ -115,24 +117,18 @@ export async function startOverNetwork(
 
 function settingsOf(directory: StartSettings['directory'], options: BootstrapOrJoinOptions): StartSettings {
   const { configuration } = options;
-  const {
-    name,
-    initialCluster,
-    initialClusterState: state = 'auto',
-    initialClusterToken = '',
-  } = configuration;
+  const { name, initialCluster, initialClusterState: state, initialClusterToken } = configuration;
   const listed = initialCluster.filter((each) => each.name !== name).map((each) => each.peerUrl);
   // A new member that listens on no peer URL cannot have peers, so it bootstraps alone.
   const isAlone =
-    directory.kind !== 'lone' && state !== 'existing' && configuration.listenPeerUrls?.length === 0;
+    directory.kind !== 'lone' && state !== 'existing' && configuration.listenPeerUrls.length === 0;
   return {
     ...{ name, directory, ids: configuration, peerUrl: configuration.initialAdvertisePeerUrls[0] ?? '' },
     ...(isAlone ? { listed: [], state: 'new' } : { listed, state }),
     isListed: listed.length < initialCluster.length,
     hasSecret: showsSecret(configuration),
     canRequestAdmission: admitsItself(options),
-    tokenHash: configuration.hasGivenToken === true ? tokenHashOf(initialClusterToken) : undefined,
-    waitsForBackup: configuration.waitForBackup === true,
+    tokenHash: configuration.hasGivenToken ? tokenHashOf(initialClusterToken) : undefined,
     limits: { ...defaultStartLimits, ...options.limits },
   };
 }

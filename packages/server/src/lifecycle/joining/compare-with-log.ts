@@ -1,4 +1,4 @@
-import { advice, canonicalUrl, setting, type Wording } from '@quorate/protocol/internal';
+import { advice, canonicalUrl, setting, type Wording } from '@quorate/text';
 import type { Configuration, MemberId } from '@quorate/raft';
 import { withOrigins } from '../../configuration/origins.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';

@@ -1,6 +1,5 @@
-import { isFalseStart, sourcesOf } from '@quorate/replica/internal';
-import { DataDirectory, type FileSystem, inspectLog } from '@quorate/storage';
-import { discardMember } from '@quorate/storage/internal';
+import { isFalseStart, sourcesOf } from '@quorate/replica';
+import { DataDirectory, discardMember, type FileSystem, inspectLog } from '@quorate/storage';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import { ask, type AskOptions } from './ask-member.ts';
 

@@ -1,6 +1,5 @@
-import { DataDirectory } from '@quorate/storage';
-import { discardMember } from '@quorate/storage/internal';
-import { StoreOwner } from '@quorate/storage/internal/owner';
+import { DataDirectory, discardMember } from '@quorate/storage';
+import { StoreOwner } from '@quorate/storage/owner';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { HostAwareFileSystem } from '../../platform/host-aware-file-system.ts';
 import { toServerError } from '../to-server-error.ts';

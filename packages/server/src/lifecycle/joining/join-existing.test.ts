@@ -9,7 +9,8 @@ import { SystemClock } from '../../platform/system-clock.ts';
 import { encodeFrame } from '../../network/peer/frame.ts';
 import { type ClusterDescription, encodeDescription } from '../../network/peer/inquiry.ts';
 import { portOf } from '../../network/peer/testing/peer-host.ts';
-import { sleep } from '@quorate/replica/internal';
+import { sleep } from '@quorate/replica';
+import { completeConfiguration } from '../../configuration/server-configuration.ts';
 import { bootstrapOrJoin } from './bootstrap-or-join.ts';
 
 const own = 'http://127.0.0.1:9';
@@ -73,6 +74,7 @@ async function join(urls: readonly string[], logger = new RecordingLogger()) {
   const others = urls.map((peerUrl, position) => ({ name: `m${position}`, peerUrl }));
   return bootstrapOrJoin({
     configuration: {
+      ...completeConfiguration({}),
       ...{ name: 'n4', clusterId: 0xf0n, memberId: toMemberId(0xf4n), initialClusterState: 'existing' },
       initialCluster: [...others, { name: 'n4', peerUrl: own }],
       initialAdvertisePeerUrls: [own],

@@ -12,7 +12,7 @@ const joined = { clusterId: 0xc1n, memberId: toMemberId(0x4n), joinedAt: toLogIn
 function configure(...flags: readonly string[]): ServerConfiguration {
   const readFile = (): never => assert.fail('no file is named');
   return parseConfiguration({
-    flags: ['--name=n1', ...flags],
+    flags: ['--name=n1', '--allow-plaintext', ...flags],
     environment: {},
     readFile,
   }).configuration;

@@ -1,4 +1,4 @@
-import type { Joined } from '@quorate/replica/internal';
+import type { Joined } from '@quorate/replica';
 import type { Identity } from '@quorate/storage';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 

@@ -1,6 +1,5 @@
 import { formatMemberId, type MemberId } from '@quorate/raft';
-import { type Replica, ReplicaError } from '@quorate/replica';
-import { admit } from '@quorate/replica/internal';
+import { admit, type Replica, ReplicaError } from '@quorate/replica';
 import { type Application, inquire, type Verdict } from '../../network/peer/inquiry.ts';
 import { ask, type AskOptions } from './ask-member.ts';
 

@@ -1,5 +1,5 @@
-import { findEtcdFile } from '@quorate/backup/internal/files';
-import { advice, carryAdvice, setting } from '@quorate/protocol/internal';
+import { findEtcdFile } from '@quorate/backup/files';
+import { advice, carryAdvice, setting } from '@quorate/text';
 import { type FileSystem, StorageError } from '@quorate/storage';
 
 /**

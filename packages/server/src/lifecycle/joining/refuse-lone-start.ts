@@ -1,13 +1,12 @@
-import { advice, flags, sameUrl, setting } from '@quorate/protocol/internal';
+import { advice, flags, sameUrl, setting } from '@quorate/text';
 import type { MemberAddress } from '@quorate/raft';
-import { sleep } from '@quorate/replica/internal';
-import type { FileSystem, Identity } from '@quorate/storage';
-import { findLog } from '@quorate/storage/internal';
+import { sleep } from '@quorate/replica';
+import { type FileSystem, findLog, type Identity } from '@quorate/storage';
 import { clusterIdentity } from '../../configuration/cluster-identity.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import { NewMemberAnswers } from '../../network/peer/new-member-answers.ts';
 import { ServerError } from '../../server-error.ts';
-import { wasRecovered } from '../recovery/force-new-cluster.ts';
+import { wasRecovered } from '../recovery/recovery-marks.ts';
 import { isForceSpent } from '../recovery/restart-alone.ts';
 import { type BootstrapOrJoinOptions, startOverNetwork } from './bootstrap-or-join.ts';
 

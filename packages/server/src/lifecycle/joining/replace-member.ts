@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { type Random, ReplicaError } from '@quorate/replica';
-import { DataDirectory, type FileSystem, StorageError } from '@quorate/storage';
-import { replaceOwner } from '@quorate/storage/internal';
+import { DataDirectory, type FileSystem, replaceOwner, StorageError } from '@quorate/storage';
 import { logSizes } from '../../configuration/log-sizes.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import { ServerError } from '../../server-error.ts';

@@ -1,7 +1,6 @@
 import { existsSync, rmSync } from 'node:fs';
 import type { Logger } from '@quorate/replica';
-import type { FileSystem } from '@quorate/storage';
-import { writeMark } from '@quorate/storage/internal';
+import { type FileSystem, writeMark } from '@quorate/storage';
 
 // A marker file in the data directory, which records that the member has asked the cluster to replace it.
 //

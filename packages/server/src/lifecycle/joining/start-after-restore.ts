@@ -1,7 +1,6 @@
-import { advice, flags } from '@quorate/protocol/internal';
-import { defaultStartLimits, type Joined } from '@quorate/replica/internal';
-import type { FileSystem } from '@quorate/storage';
-import { abandonRestore } from '@quorate/storage/internal';
+import { advice, flags } from '@quorate/text';
+import { defaultStartLimits, type Joined } from '@quorate/replica';
+import { abandonRestore, type FileSystem } from '@quorate/storage';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import { ServerError } from '../../server-error.ts';
 import { removeScratchFolders } from '../killed-restore.ts';
@@ -24,7 +23,7 @@ type Options = Omit<BootstrapOrJoinOptions, 'configuration'> & {
  */
 export async function startAfterUnfinishedRestore(options: Options): Promise<Joined | null> {
   const { configuration, fileSystem, logger } = options;
-  const { dataDir, startEmpty = false } = configuration;
+  const { dataDir, startEmpty } = configuration;
   // Refuse now, before `bootstrapOrJoin` begins to answer the inquiries of peers. This process would tell the peers
   // that it has no data, and peers without data could then bootstrap an empty cluster.
   if (!startEmpty && !(await findsCluster(options))) throw refusal(dataDir);

@@ -1,89 +1,131 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MemoryEngine, Store } from '@quorate/kv';
-import { type Configuration, toLogIndex, toMemberId, toTerm } from '@quorate/raft';
-import { seededRandom } from '@quorate/raft/testing';
-import { DataDirectory, SnapshotDirectory, WriteAheadLog } from '@quorate/storage';
-import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
+import { encodeCommand } from '@quorate/kv';
+import { DeleteRangeRequest, DurableWrites, PutRequest } from '@quorate/protocol';
+import { toLogIndex, toTerm } from '@quorate/raft';
+import { WriteAheadLog } from '@quorate/storage';
+import { inspect, summarize, survivor } from '../../testing/survivor.ts';
 import { forceNewCluster } from './force-new-cluster.ts';
+import { wasRecovered } from './recovery-marks.ts';
 
-const path = '/data';
-const identity = { clusterId: 7n, memberId: toMemberId(1n), name: 'm1' };
-const ids = [1n, 2n, 3n].map((id) => toMemberId(id));
-const configuration: Configuration = {
-  voters: ids,
-  outgoingVoters: [],
-  learners: [],
-  learnersNext: [],
-  addresses: ids.map((id) => ({ id, name: `m${id}`, peerUrls: [`http://127.0.0.1:${2380n + id}`] })),
-};
+const billion = 1_000_000_000;
+const recover = (options, more = {}) => forceNewCluster({ ...options, confirm: async () => true, ...more });
 
-type Situation = { readonly logged: number; readonly loggedTerm: number; readonly snapshot: number };
-
-/** The survivor of three members, with a log of this many entries and a snapshot up to this index, of term 2. */
-async function survivor({ logged, loggedTerm, snapshot }: Situation) {
-  const random = seededRandom(1);
-  const fileSystem = new MemoryFileSystem(new MemoryDisk({ random }));
-  const directory = await DataDirectory.open({ fileSystem, path, identity, random });
-  const openLog = () => WriteAheadLog.open({ fileSystem, directory: directory.logDirectory, random });
-  const log = await openLog();
-  const term = toTerm(loggedTerm);
-  const bootstrapEntry = { kind: 'configuration', index: toLogIndex(1), term, configuration } as const;
-  const others = Array.from(
-    { length: logged - 1 },
-    (_, at) => ({ kind: 'no-op', index: toLogIndex(at + 2), term }) as const,
-  );
-  const hardState = { term: toTerm(2), vote: null, commit: toLogIndex(1) };
-  await log.append([{ hardState, entries: [bootstrapEntry, ...others], sync: true }]);
-  await log.close();
-  const snapshots = await SnapshotDirectory.open(fileSystem, directory.snapshotDirectory);
-  const description = { index: toLogIndex(snapshot), term: toTerm(2), configuration };
-  const writer = await snapshots.create({ clusterId: identity.clusterId, description });
-  for (const chunk of Store.open(new MemoryEngine()).openSnapshot().chunks()) await writer.write(chunk);
-  await writer.finish();
-  await directory.close();
-  const asked: number[] = [];
-  const force = () =>
-    forceNewCluster({
-      fileSystem,
-      path,
-      random,
-      confirm: async ({ lastIndex }) => {
-        asked.push(lastIndex);
-        return true;
-      },
-    });
-  return { snapshots, openLog, force, asked };
-}
-
-test('the survivor becomes the only member, and its snapshot belongs to the new cluster', async () => {
-  const { snapshots, openLog, force, asked } = await survivor({ logged: 5, loggedTerm: 2, snapshot: 3 });
-  const forced = await force();
-  assert.deepEqual(asked, [5]);
-  const log = await openLog();
-  assert.equal(log.lastIndex, 6);
-  assert.deepEqual(log.recovered.configurations.at(-1)?.configuration.voters, [identity.memberId]);
-  const file = await snapshots.openLatest();
-  assert.equal(file?.header.clusterId, forced?.clusterId);
-  await file?.close();
-  await log.close();
-});
-
-const unfinished: readonly (readonly [string, Situation])[] = [
-  ['is newer than the log', { logged: 5, loggedTerm: 2, snapshot: 9 }],
-  ['the log differs from', { logged: 12, loggedTerm: 1, snapshot: 9 }],
-];
-
-for (const [what, situation] of unfinished) {
-  test(`a snapshot that ${what} must be installed first, and nothing is changed`, async () => {
-    const { snapshots, openLog, force, asked } = await survivor(situation);
-    await assert.rejects(force(), { code: 'damaged', message: /entry 9: start the member once and stop it/ });
-    assert.deepEqual(asked, []);
-    const log = await openLog();
-    assert.equal(log.lastIndex, situation.logged);
-    await log.close();
-    const file = await snapshots.openLatest();
-    assert.equal(file?.header.clusterId, identity.clusterId);
-    await file?.close();
+for (const snapshot of [0, 3]) {
+  test(`a recovery applies the whole log and bumps the revision, ${snapshot === 0 ? 'without' : 'after'} a snapshot`, async () => {
+    const { options } = await survivor({ logged: 5, snapshot });
+    const forced = await recover(options);
+    const found = await inspect(options);
+    assert.deepEqual(found.keys, ['k2', 'k3', 'k4', 'k5']);
+    assert.deepEqual([forced.revision, found.revision, found.compactedRevision], Array(3).fill(billion + 5));
+    assert.deepEqual(
+      found.addresses.map(({ name }) => name),
+      ['m1'],
+    );
+    assert.notEqual(forced.clusterId, 7n);
+    assert.deepEqual([found.identity.clusterId, found.snapshotCluster], [forced.clusterId, forced.clusterId]);
+    const { revision, compactedRevision, clusterId } = await summarize(
+      options.fileSystem,
+      forced.historyFile,
+    );
+    assert.deepEqual([revision, compactedRevision, clusterId], [5, 0, 7n]);
   });
 }
+
+test('a recovery applies each nilext write once, in the order of the timestamps, and before the bump', async () => {
+  const { options } = await survivor({ logged: 1 });
+  const append = async (folder, first, payloads) => {
+    await options.fileSystem.makeDirectory(`${options.path}/${folder}`);
+    const log = await WriteAheadLog.open({ ...options, directory: `${options.path}/${folder}` });
+    const entries = payloads.map((data, at) => ({ kind: 'command', term: 2, index: first + at, data }));
+    await log.append([{ hardState: { ...log.recovered.hardState, term: 2 }, entries, sync: true }]);
+    await log.close();
+  };
+  const held = (timestamp, $case, key) => {
+    const request = $case === 'put' ? PutRequest : DeleteRangeRequest;
+    const operation = { $case, [$case]: request.create({ key: new TextEncoder().encode(key) }) };
+    const session = { session: 9n, sequence: timestamp, firstIncomplete: 1, nonce: 1 };
+    return { timestamp, write: { session, operation } };
+  };
+  const [ordered, put, deletion, last] = [
+    held(1, 'put', 'ordered'),
+    held(2, 'put', 'deleted'),
+    held(3, 'deleteRange', 'deleted'),
+    held(4, 'put', 'held'),
+  ];
+  const bodies = [
+    { $case: 'openSession', openSession: { id: 9n, idleMs: 60_000 } },
+    { $case: 'writeBatch', writeBatch: { writes: [ordered.write], isAcknowledged: true } },
+  ];
+  await append(
+    'log',
+    2,
+    bodies.map((body) => encodeCommand({ requestId: undefined, body })),
+  );
+  await append('durability', 1, [DurableWrites.encode({ writes: [ordered, last, deletion, put] }).finish()]);
+  const { historyFile } = await recover(options);
+  const { keys, revision } = await inspect(options);
+  assert.deepEqual([keys, revision], [['held', 'ordered'], billion + 5]);
+  assert.equal((await summarize(options.fileSystem, historyFile)).revision, 5);
+});
+
+test('a recovered directory differs from a restored one, although both have a start revision', async () => {
+  const { options } = await survivor();
+  await recover(options);
+  const { identity } = await inspect(options);
+  assert.equal(identity.origin.startRevision, billion + 5);
+  assert.equal(wasRecovered(identity), true);
+  assert.equal(wasRecovered({ ...identity, origin: { ...identity.origin, sourceRevision: 5 } }), false);
+});
+
+test('a recovery that is not confirmed changes nothing', async () => {
+  const { options } = await survivor();
+  const before = await inspect(options);
+  assert.equal(await recover(options, { confirm: async () => false }), null);
+  assert.deepEqual(await inspect(options), before);
+});
+
+for (const [what, situation] of [
+  ['is newer than the log', { logged: 5, loggedTerm: 2, snapshot: 9 }],
+  ['the log differs from', { logged: 12, loggedTerm: 1, snapshot: 9 }],
+] as const) {
+  test(`a received snapshot that ${what} replaces the log`, async () => {
+    const { options } = await survivor(situation);
+    assert.equal((await recover(options)).lastIndex, 9);
+    const { keys, revision, lastIndex } = await inspect(options);
+    assert.deepEqual([keys.length, revision, lastIndex], [8, billion + 9, 10]);
+  });
+}
+
+test('a second recovery before the first start bumps once, and takes the new options', async () => {
+  const { options } = await survivor();
+  const first = await recover(options);
+  assert.equal((await recover(options)).revision, billion + 5);
+  const last = await recover(options, { bumpRevision: 0, peerUrls: ['http://127.0.0.1:9'] });
+  const { revision, compactedRevision, addresses, identity } = await inspect(options);
+  assert.deepEqual([revision, compactedRevision, addresses[0].peerUrls], [5, 0, ['http://127.0.0.1:9']]);
+  assert.deepEqual([identity.origin.sourceId, last.historyFile], [7n, first.historyFile]);
+});
+
+test('a recovery of a recovered member that has run bumps again', async () => {
+  const { options } = await survivor();
+  const first = await recover(options);
+  const log = await WriteAheadLog.open({ ...options, directory: `${options.path}/log` });
+  const [term, index] = [toTerm(4), toLogIndex(7)];
+  const hardState = { term, vote: first.memberId, commit: index };
+  await log.append([{ hardState, entries: [{ kind: 'no-op', term, index }], sync: true }]);
+  await log.close();
+  const second = await recover(options);
+  assert.equal((await inspect(options)).revision, 2 * billion + 5);
+  assert.notEqual(second.historyFile, first.historyFile);
+});
+
+test('a member whose state machine is lost, and whose log begins later, is refused and keeps its cluster', async () => {
+  const { options } = await survivor({ logged: 5 });
+  const log = await WriteAheadLog.open({ ...options, directory: `${options.path}/log` });
+  const [{ configuration }] = log.recovered.configurations;
+  await log.removeThrough(toLogIndex(3), { index: toLogIndex(3), term: toTerm(2), configuration });
+  await log.close();
+  await assert.rejects(recover(options), { code: 'damaged', message: /entry 0, .* recover another member/ });
+  assert.equal((await inspect(options)).identity.clusterId, 7n);
+});

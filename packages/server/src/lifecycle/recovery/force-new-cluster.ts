@@ -1,20 +1,36 @@
 import { createHash } from 'node:crypto';
-import { type Configuration, type MemberAddress, type MemberId, toLogIndex, toTerm } from '@quorate/raft';
-import { logHolds } from '@quorate/replica';
-import { hasRestoredState } from '@quorate/replica/internal';
+import { restoredContent, type SnapshotSummary, summarizeSnapshot } from '@quorate/kv';
+import type { Catalog } from '@quorate/backup';
+import { defaultBumpRevision, planRestore, type RestorePlan } from '@quorate/backup/reader';
+import {
+  type Configuration,
+  type MemberAddress,
+  type MemberId,
+  type SnapshotDescription,
+  toLogIndex,
+  toTerm,
+} from '@quorate/raft';
+import { CleanupStack, type Logger, logHolds, type Random } from '@quorate/replica';
 import {
   DataDirectory,
   type FileSystem,
   type Identity,
+  removeMark,
   SnapshotDirectory,
-  type SnapshotWriter,
+  type SnapshotFile,
+  type SnapshotHeader,
+  type SnapshotName,
   StorageError,
+  type StoredIdentity,
   WriteAheadLog,
+  writeMark,
 } from '@quorate/storage';
-import type { StoredIdentity } from '@quorate/storage/internal';
 import { ConfigurationError, MalformedValue } from '../../configuration/configuration-error.ts';
 import { parseAdvertisedUrl } from '../../configuration/network-address.ts';
 import { diskOfStore } from '../../platform/disk-of-store.ts';
+import { diskEngines } from './disk-engines.ts';
+import { recoveryMark, wasRecovered } from './recovery-marks.ts';
+import { type RecoveryEngines, type Survivor, saveSurvivingState } from './surviving-state.ts';
 
 /** What an operator must know to confirm the recovery. */
 export type LostQuorum = {
@@ -31,71 +47,218 @@ export type LostQuorum = {
 export type ForceOptions = {
   readonly fileSystem: FileSystem;
   readonly path: string;
-  readonly random: { integer(bound: number): number };
+  readonly random: Random;
+  /** Is told of each step, because a large store takes minutes. */
+  readonly logger: Pick<Logger, 'info' | 'warn'>;
   /** The URLs at which the other members will reach this member. Default: its current peer URLs. */
   readonly peerUrls?: readonly string[] | undefined;
+  /** The number by which the revision is raised. If it is not 0, the history is compacted. Default: 1,000,000,000. */
+  readonly bumpRevision?: number | undefined;
+  /** The listing of the continuous backup. With it, the bump is multiplied to stay above earlier recoveries and restores. */
+  readonly catalog?: Catalog | undefined;
   /** The recovery changes nothing unless this resolves to true. */
   readonly confirm: (lost: LostQuorum) => Promise<boolean>;
+  /** Default: the engines on the real disk. */
+  readonly engines?: RecoveryEngines | undefined;
+  readonly signal?: AbortSignal | undefined;
 };
 
 /** `clusterId` is the id of the new cluster. */
-export type ForcedCluster = LostQuorum & { readonly clusterId: bigint };
+export type ForcedCluster = LostQuorum & {
+  /** The revision at which the new cluster begins, and the bump that it includes. */
+  readonly revision: number;
+  readonly bumpRevision: number;
+  /** The snapshot with the state and the history before the bump. */
+  readonly historyFile: string;
+  /** The id of the old cluster, to which that snapshot belongs. */
+  readonly sourceClusterId: bigint;
+};
+
+/** The position and the configuration with which a member's log ends. */
+type LogEnd = {
+  readonly index: number;
+  readonly term: number;
+  readonly configuration: Configuration | undefined;
+  /** Whether the log ends with a snapshot after which the member has not voted, not even for itself. */
+  readonly isUnused: boolean;
+};
 
 /**
- * Recovers from the loss of a majority. Makes one member the only member of a new cluster, which others can join, by
- * appending a configuration to its log. All entries in the member's log become committed, because the majority may have
- * committed any of them. Entries that only the lost members had are lost. The cluster gets a new id, so that members of
- * the old cluster are refused if they come back.
+ * Recovers from the loss of a majority. Makes one member the only member of a new cluster, which others can join. All
+ * entries in the member's log take effect, because the majority may have committed any of them. Entries that only the
+ * lost members had are lost, so the revision is bumped above theirs. The cluster gets a new id, so that members of the
+ * old cluster are refused if they come back.
  *
- * The member must be stopped, and must have installed its latest snapshot. An interrupted recovery can be repeated.
- * Resolves with null if `confirm` resolves to false. Rejects with a StorageError, or with a ConfigurationError if a
- * peer URL is invalid.
+ * The member must be stopped. Until it has started, another call repeats the recovery from the saved history, so the
+ * revision is bumped once however often a call is interrupted. packages/storage/FORMAT.md has the steps.
+ *
+ * Resolves with null if `confirm` resolves to false. Rejects with a StorageError, an EngineError or a SnapshotError,
+ * or with a ConfigurationError if a peer URL is invalid.
  */
 export async function forceNewCluster(options: ForceOptions): Promise<ForcedCluster | null> {
-  const { path, random, confirm } = options;
+  const { path, random, logger, signal } = options;
   const fileSystem = diskOfStore(options.fileSystem, path);
   const peerUrls = options.peerUrls?.map(checkedUrl);
+  await using parts = new CleanupStack();
   const directory = await DataDirectory.open({ fileSystem, path, random, identity: expectFound(path) });
-  try {
-    const log = await WriteAheadLog.open({ fileSystem, directory: directory.logDirectory, random });
-    try {
-      const configuration = soleMember(log, directory.identity, path, peerUrls);
-      const snapshots = await SnapshotDirectory.open(fileSystem, directory.snapshotDirectory);
-      await expectInstalled(snapshots, log, path);
-      const lost = describe(log, directory.identity);
-      if (!(await confirm(lost))) return null;
-      const clusterId = recoveredClusterId(lost, log.recovered.hardState.term);
-      await moveSnapshot(snapshots, clusterId);
-      // No peer can have other data of the new cluster, so the directory counts as published. The new cluster's first
-      // leader starts another timeline, in which no entry is lost.
-      const {
-        unpublished: _,
-        history: _history,
-        lostIndex: _lostIndex,
-        keptEntry: _keptEntry,
-        ...identity
-      }: StoredIdentity = directory.identity;
-      const origin = { sourceId: identity.clusterId, sourceRevision: 0, startRevision: 0, replaces: [] };
-      const lastStart = { wasForced: false, wasListedAlone: false };
-      // Keep the fact that the directory began with a restored state, which is in no log entry. The new origin hides
-      // it.
-      const restored = hasRestoredState(identity) && { restoredFrom: [] };
-      await directory.changeIdentity({ ...identity, ...restored, clusterId, origin, lastStart });
-      // Write this after the identity. After a crash in between, the member must not lead alone with the old cluster's
-      // id.
-      await appendConfiguration(log, configuration);
-      return { ...lost, clusterId };
-    } finally {
-      await log.close();
-    }
-  } finally {
-    await directory.close();
-  }
+  parts.defer(() => directory.close());
+  const log = await WriteAheadLog.open({ fileSystem, directory: directory.logDirectory, random });
+  parts.defer(() => log.close());
+  const snapshots = await SnapshotDirectory.open(fileSystem, directory.snapshotDirectory);
+  const { snapshot, end } = await findEnd(log, snapshots, directory.identity);
+  const configuration = soleMember(end, directory.identity, path, peerUrls);
+  const lost = describe(log, end, directory.identity);
+  if (!(await options.confirm(lost))) return null;
+
+  const engines = options.engines ?? diskEngines(logger);
+  const survivor = { fileSystem, random, engines, directory, log, snapshots, snapshot, signal };
+  const history =
+    (await openSavedHistory(survivor, end)) ??
+    (await saveHistory(survivor, end.configuration ?? configuration, logger));
+  parts.defer(() => history.close());
+  logger.info({}, 'writing the state of the new cluster');
+  const summary = await summarizeSnapshot(history.content());
+  // Use a later term than any that this member has seen, so that the member can vote for itself.
+  const description = { index: toLogIndex(end.index + 1), term: toTerm(end.term + 1), configuration };
+  const { clusterId, bumpRevision, replaces } = planRecovery(options, {
+    sourceId: history.header.clusterId,
+    revision: summary.revision,
+    idOf: (bump, attempt) => recoveredClusterId(lost, [end.term, bump, attempt]),
+  });
+  await beginCluster(survivor, { history, summary, bumpRevision, replaces }, { clusterId, description });
+  const revision = summary.revision + bumpRevision;
+  const saved = { historyFile: history.path, sourceClusterId: history.header.clusterId };
+  return { ...lost, clusterId, revision, bumpRevision, ...saved };
 }
 
-/** Whether the directory's cluster was made by `forceNewCluster`. Only a restore has a start revision above 0. */
-export function wasRecovered({ origin }: Identity): boolean {
-  return origin?.startRevision === 0;
+function planRecovery(
+  { catalog, bumpRevision = defaultBumpRevision }: ForceOptions,
+  source: Pick<Parameters<typeof planRestore>[1], 'sourceId' | 'revision' | 'idOf'>,
+): Omit<RestorePlan, 'warnings'> {
+  if (catalog === undefined || catalog.chains.length === 0)
+    return { clusterId: source.idOf(bumpRevision, 0), bumpRevision, replaces: [] };
+  return planRestore(catalog, { ...source, bumpRevision, isAlone: true });
+}
+
+/** Tells an operator what a recovery has done to the revisions, and where the history is. */
+export function describeBump(forced: ForcedCluster): string {
+  const { revision, bumpRevision, historyFile, sourceClusterId } = forced;
+  const bump =
+    bumpRevision === 0
+      ? `The revision stays ${revision}, and the history is kept.`
+      : `The revision rose by ${bumpRevision} to ${revision}, so that no fencing token is reused. That has compacted the history. If an earlier recovery or restore of the old cluster went beyond that revision, repeat this one with a larger bump.`;
+  return `${bump} ${historyFile} is a snapshot of the old cluster ${sourceClusterId.toString(16)} with its history, which "quorate undo" can read. Delete its folder when you have checked the data.`;
+}
+
+/** Finds the end of the member's log, or of a snapshot that would replace the log at the next start. */
+async function findEnd(
+  { recovered }: WriteAheadLog,
+  snapshots: SnapshotDirectory,
+  identity: Identity,
+): Promise<{ snapshot: SnapshotName | null; end: LogEnd }> {
+  const { hardState, configurations, lastIndex: index } = recovered;
+  const { configuration } = configurations.at(-1) ?? recovered.snapshot ?? {};
+  const isUnused = recovered.snapshot?.index === index && hardState.vote === null;
+  const end = { index, term: hardState.term, configuration, isUnused };
+  for (const snapshot of (await snapshots.list()).toReversed()) {
+    if (logHolds(recovered, snapshot)) return { snapshot, end };
+    const file = await snapshots.openFile(snapshot);
+    await file.close();
+    // An interrupted recovery has written this file. The new snapshot gets the same name, and so replaces it.
+    if (file.header.clusterId !== identity.clusterId) continue;
+    const term = Math.max(hardState.term, snapshot.term);
+    return { snapshot, end: { ...file.header.description, term, isUnused: true } };
+  }
+  return { snapshot: null, end };
+}
+
+function historyFolder({ fileSystem, directory }: Survivor, clusterId: bigint): Promise<SnapshotDirectory> {
+  return SnapshotDirectory.open(fileSystem, `${directory.path}/before-recovery-${clusterId.toString(16)}`);
+}
+
+/** The history that an earlier recovery has saved, if the member has not run since. */
+async function openSavedHistory(survivor: Survivor, end: LogEnd): Promise<SnapshotFile | null> {
+  const { identity } = survivor.directory;
+  // A member that runs appends an entry, and records its start and its timeline.
+  const isRecorded = identity.lastStart?.wasForced !== true || identity.history !== undefined;
+  const hasRun = isRecorded || !end.isUnused || end.configuration?.addresses.length !== 1;
+  if (identity.origin === undefined || !wasRecovered(identity) || hasRun) return null;
+  return (await historyFolder(survivor, identity.origin.sourceId)).openLatest();
+}
+
+async function saveHistory(
+  survivor: Survivor,
+  configuration: Configuration,
+  logger: ForceOptions['logger'],
+): Promise<SnapshotFile> {
+  logger.info({}, 'applying the log to a copy of the store, and saving a snapshot with the history');
+  const folder = await historyFolder(survivor, survivor.directory.identity.clusterId);
+  // The member may have run in its old cluster since an interrupted recovery saved a snapshot here.
+  await folder.removeBefore(Infinity);
+  await saveSurvivingState(survivor, configuration, folder);
+  const file = await folder.openLatest();
+  if (file === null) throw new TypeError('the history was saved without a snapshot');
+  return file;
+}
+
+type Beginning = {
+  readonly history: SnapshotFile;
+  readonly summary: SnapshotSummary;
+  readonly bumpRevision: number;
+  readonly replaces: readonly bigint[];
+};
+
+/**
+ * Gives the member the first snapshot of the new cluster, which the next start installs like one from a leader (Raft,
+ * section 7). The snapshot precedes the identity, and no release starts on a snapshot of another cluster. So a member
+ * never serves the new cluster without the bump, nor leads the old cluster alone.
+ */
+async function beginCluster(survivor: Survivor, beginning: Beginning, header: SnapshotHeader): Promise<void> {
+  const { fileSystem, directory, log, snapshots, signal } = survivor;
+  const { history, summary, bumpRevision, replaces } = beginning;
+  const { index, term } = header.description;
+  const mark = `${directory.path}/${recoveryMark}`;
+  const restoration = { appliedIndex: index, appliedTerm: term, bumpRevision, keepsRetention: true };
+  const writer = await snapshots.create(header);
+  try {
+    const markCompacted = bumpRevision > 0;
+    for await (const chunk of restoredContent(() => history.content(), { ...restoration, markCompacted })) {
+      await writer.write(chunk);
+      signal?.throwIfAborted();
+    }
+    if (summary.formatVersion > directory.formatVersion) await directory.raiseFormat(summary.formatVersion);
+    await writeMark(fileSystem, mark);
+    await writer.finish();
+  } catch (error) {
+    await writer.discard();
+    throw error;
+  }
+  const startRevision = summary.revision + bumpRevision;
+  const origin = { sourceId: history.header.clusterId, sourceRevision: 0, startRevision, replaces };
+  await directory.changeIdentity({ ...recovered(directory.identity), clusterId: header.clusterId, origin });
+  await replaceLog(log, header.description);
+  await removeMark(fileSystem, mark);
+}
+
+/**
+ * No peer can have other data of the new cluster, so the directory counts as published. The new cluster's first leader
+ * starts another timeline, in which no entry is lost. `force-new-cluster` has nothing left to do at the next start.
+ */
+function recovered(identity: StoredIdentity): Identity {
+  const {
+    unpublished: _,
+    history: _history,
+    lostIndex: _lostIndex,
+    keptEntry: _keptEntry,
+    ...rest
+  } = identity;
+  return { ...rest, lastStart: { wasForced: true, wasListedAlone: false } };
+}
+
+async function replaceLog(log: WriteAheadLog, snapshot: SnapshotDescription): Promise<void> {
+  const hardState = { ...log.recovered.hardState, term: snapshot.term, vote: null };
+  await log.append([{ hardState, entries: [], sync: true }]);
+  await log.removeThrough(snapshot.index, snapshot);
 }
 
 function checkedUrl(url: string): string {
@@ -114,11 +277,11 @@ function expectFound(path: string) {
   };
 }
 
-function describe(log: WriteAheadLog, identity: Identity): LostQuorum {
-  const { hardState, lastIndex } = log.recovered;
+function describe({ recovered: { hardState } }: WriteAheadLog, end: LogEnd, identity: Identity): LostQuorum {
   const { name, memberId, clusterId } = identity;
-  const members = (latestConfiguration(log)?.addresses ?? []).map((address) => titleOf(address, identity));
-  return { name, memberId, clusterId, members, lastIndex, commitIndex: hardState.commit };
+  const members = (end.configuration?.addresses ?? []).map((address) => titleOf(address, identity));
+  const commitIndex = end.isUnused ? end.index : hardState.commit;
+  return { name, memberId, clusterId, members, lastIndex: end.index, commitIndex };
 }
 
 /** Members that joined the cluster have no name in the log. */
@@ -127,17 +290,13 @@ function titleOf({ id, name }: MemberAddress, own: Identity): string {
   return name === '' ? id.toString(16) : name;
 }
 
-function latestConfiguration({ recovered }: WriteAheadLog): Configuration | undefined {
-  return recovered.configurations.at(-1)?.configuration ?? recovered.snapshot?.configuration;
-}
-
 function soleMember(
-  log: WriteAheadLog,
+  { configuration }: LogEnd,
   { memberId }: Identity,
   path: string,
   peerUrls: readonly string[] | undefined,
 ): Configuration {
-  const own = latestConfiguration(log)?.addresses.find(({ id }) => id === memberId);
+  const own = configuration?.addresses.find(({ id }) => id === memberId);
   if (own === undefined) {
     const reason =
       'its log does not name it as a member: it has just joined, or was removed; recover another member';
@@ -152,53 +311,12 @@ function soleMember(
   };
 }
 
-/**
- * Requires that the latest snapshot is installed. Otherwise the next start would install it and replace the log. The
- * new configuration would be lost, and the old one would be in force again.
- */
-async function expectInstalled(
-  snapshots: SnapshotDirectory,
-  log: WriteAheadLog,
-  path: string,
-): Promise<void> {
-  const latest = (await snapshots.list()).at(-1);
-  if (latest === undefined || logHolds(log.recovered, latest)) return;
-  const reason = `it was stopped while it installed a snapshot of entry ${latest.index}: start the member once and stop it, then try again`;
-  throw new StorageError('damaged', `${path}: ${reason}`, { file: path, reason });
-}
-
-async function appendConfiguration(log: WriteAheadLog, configuration: Configuration): Promise<void> {
-  const { hardState, lastIndex } = log.recovered;
-  const index = toLogIndex(lastIndex + 1);
-  // Use a later term than any that this member has seen, so that the member can vote for itself.
-  const term = toTerm(hardState.term + 1);
-  const entry = { kind: 'configuration', term, index, configuration } as const;
-  await log.append([{ hardState: { term, vote: null, commit: index }, entries: [entry], sync: true }]);
-}
-
-/** Rewrites the snapshot with the new cluster's id, because a cluster refuses the snapshots of other clusters. */
-async function moveSnapshot(snapshots: SnapshotDirectory, clusterId: bigint): Promise<void> {
-  const file = await snapshots.openLatest();
-  if (file === null) return;
-  let writer: SnapshotWriter | null = null;
-  try {
-    try {
-      writer = await snapshots.create({ ...file.header, clusterId });
-      for await (const content of file.content()) await writer.write(content.slice());
-    } finally {
-      // Close the old file first: the new file has the same name, and Windows cannot replace an open file.
-      await file.close();
-    }
-    await writer.finish();
-  } catch (error) {
-    await writer?.discard();
-    throw error;
-  }
-}
-
-/** Derives the new cluster id from the recovered log. */
-function recoveredClusterId({ clusterId, memberId, lastIndex }: LostQuorum, term: number): bigint {
-  const parts = [clusterId.toString(16), memberId.toString(16), lastIndex, term];
+/** Derives the new cluster id from the recovered log, and from the numbers that distinguish two recoveries of it. */
+function recoveredClusterId(
+  { clusterId, memberId, lastIndex }: LostQuorum,
+  numbers: readonly number[],
+): bigint {
+  const parts = [clusterId.toString(16), memberId.toString(16), lastIndex, ...numbers];
   const hash = createHash('sha256').update(`quorate recovery 1\n${parts.join('\n')}\n`);
   const value = hash.digest().readBigUInt64BE(0);
   return value === 0n ? 1n : value;

@@ -1,82 +1,81 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RecordingLogger } from '@quorate/api/testing';
-import { toLogIndex, toMemberId, toTerm } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
-import { DataDirectory, WriteAheadLog } from '@quorate/storage';
 import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
+import { inspect, survivor } from '../../testing/survivor.ts';
+import { forceNewCluster } from './force-new-cluster.ts';
 import { restartAlone } from './restart-alone.ts';
 
-const dataDir = '/data';
-
-/** A member of three that has stopped, on a disk where the operation `failing.number` fails. */
-async function survivor() {
-  const random = seededRandom(1);
-  const failing = { number: Number.NaN };
-  const disk = new MemoryDisk({ random });
-  disk.fault = ({ number }) => (number === failing.number ? { kind: 'fail', code: 'EIO' } : null);
-  const fileSystem = new MemoryFileSystem(disk);
-  const ids = [1n, 2n, 3n].map((id) => toMemberId(id));
-  const identity = { clusterId: 7n, memberId: toMemberId(1n), name: 'm1' };
-  const directory = await DataDirectory.open({ fileSystem, path: dataDir, identity, random });
-  const openLog = async () => WriteAheadLog.open({ fileSystem, directory: directory.logDirectory, random });
-  const log = await openLog();
-  const configuration = {
-    voters: ids,
-    outgoingVoters: [],
-    learners: [],
-    learnersNext: [],
-    addresses: ids.map((id) => ({ id, name: `m${id}`, peerUrls: [`http://127.0.0.1:${id}`] })),
-  };
-  const entry = { kind: 'configuration', index: toLogIndex(1), term: toTerm(1), configuration } as const;
-  const hardState = { term: toTerm(1), vote: null, commit: toLogIndex(1) };
-  await log.append([{ hardState, entries: [entry], sync: true }]);
-  await log.close();
-  await directory.close();
-
-  const logger = new RecordingLogger();
-  const start = async (forceNewCluster = true): Promise<void> =>
-    restartAlone({ configuration: { dataDir, forceNewCluster }, fileSystem, random, logger });
-  /** The state that the next start finds. */
-  const read = async () => {
-    const left = await openLog();
-    const voters = left.recovered.configurations.at(-1)?.configuration.voters;
-    await left.close();
-    const { clusterId } = JSON.parse(Buffer.from(disk.peek(`${dataDir}/identity.json`)).toString());
-    return { voters: voters?.length, lastIndex: left.lastIndex, isOldCluster: clusterId === '7' };
-  };
-  return { disk, failing, logger, start, read };
-}
+const bumped = 1_000_000_005;
+const start = (options, forceNewCluster = true) =>
+  restartAlone({ ...options, configuration: { dataDir: '/data', forceNewCluster } });
 
 test('a member without data bootstraps its cluster as usual', async () => {
   const random = seededRandom(1);
   const fileSystem = new MemoryFileSystem(new MemoryDisk({ random }));
   const logger = new RecordingLogger();
-  await restartAlone({ configuration: { dataDir, forceNewCluster: true }, fileSystem, random, logger });
+  await start({ fileSystem, random, logger });
   assert.deepEqual(logger.lines, []);
 });
 
-test('one of three members becomes the only one, once', async () => {
-  const { logger, start, read } = await survivor();
-  await start(false);
-  assert.deepEqual(logger.lines, []);
-  await start();
-  assert.equal(logger.count('this member is now the only one of the new cluster'), 1);
-  await start();
-  assert.equal(logger.count('force-new-cluster has nothing to do'), 1);
-  assert.deepEqual(await read(), { voters: 1, lastIndex: 2, isOldCluster: false });
+for (const members of [1, 3]) {
+  test(`a member of ${members} bumps the revision once, although the option stays set`, async () => {
+    const { options } = await survivor({ members });
+    await start(options, false);
+    assert.deepEqual(options.logger.lines, []);
+    await start(options);
+    assert.equal(options.logger.count('this member is now the only one of the new cluster'), 1);
+    await start(options);
+    assert.equal(options.logger.count('acts once, and is ignored now'), 1);
+    const { addresses, revision } = await inspect(options);
+    assert.deepEqual([addresses.length, revision], [1, bumped]);
+  });
+}
+
+test('the option does not repeat the recovery of the command', async () => {
+  const { options } = await survivor();
+  const { clusterId } = await forceNewCluster({ ...options, bumpRevision: 0, confirm: async () => true });
+  await start(options);
+  const { identity, revision } = await inspect(options);
+  assert.deepEqual([identity.clusterId, revision], [clusterId, 5]);
 });
 
-test('an interrupted member never leads alone in the old cluster, and the next start completes the recovery', async () => {
-  for (let step = 1; ; step += 1) {
-    const { disk, failing, start, read } = await survivor();
-    failing.number = disk.operations + step;
-    await start().catch(() => undefined);
-    if (disk.operations < failing.number) break;
-    const interrupted = await read();
-    assert.ok(interrupted.voters === 3 || !interrupted.isOldCluster, `step ${step}`);
-    await start();
-    const { voters, isOldCluster } = await read();
-    assert.deepEqual({ voters, isOldCluster }, { voters: 1, isOldCluster: false }, `step ${step}`);
-  }
-});
+for (const fault of [{ kind: 'fail', code: 'EIO' }, { kind: 'process-death' }, { kind: 'power-loss' }]) {
+  test(`after the fault ${fault.kind} at any step, no start sees half a recovery, and a repetition bumps once`, async () => {
+    let refusals = 0;
+    for (let step = 1; ; step += 1) {
+      const { disk, options: first } = await survivor({ members: 1 + 2 * (step % 2), seed: step });
+      const failing = disk.operations + step;
+      const struck = Promise.withResolvers();
+      disk.fault = ({ number }) => {
+        if (number !== failing) return null;
+        // The calls of a dead process never settle.
+        if (fault.kind !== 'fail') setImmediate(struck.resolve);
+        return fault;
+      };
+      await Promise.race([Promise.allSettled([start(first)]), struck.promise]);
+      if (disk.operations < failing) break;
+      disk.killProcesses();
+      const options = { ...first, fileSystem: new MemoryFileSystem(disk) };
+      const [plainStart] = await Promise.allSettled([start(options, false)]);
+      if (plainStart.status === 'rejected') {
+        assert.match(plainStart.reason.message, /did not finish: run "quorate recover/);
+        refusals += 1;
+      } else {
+        const { identity, snapshotCluster, lastIndex } = await inspect(options);
+        const expected = identity.clusterId === 7n ? [undefined, 5] : [identity.clusterId, 6];
+        assert.deepEqual([snapshotCluster, lastIndex], expected, `step ${step}`);
+      }
+      await start(options);
+      await start(options, false);
+      const { identity, snapshotCluster, addresses, revision, keys } = await inspect(options);
+      assert.deepEqual(
+        [snapshotCluster, identity.origin.sourceId, addresses.length, revision, keys.length],
+        [identity.clusterId, 7n, 1, bumped, 4],
+        `step ${step}`,
+      );
+    }
+    assert.ok(refusals > 0);
+  });
+}

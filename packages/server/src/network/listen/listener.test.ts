@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { link, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
@@ -30,4 +31,12 @@ test('only a Unix socket of a killed process is replaced', { skip }, async (cont
   await writeFile(document, 'kept');
   await assert.rejects(listen(document), { code: 'port-in-use' });
   assert.equal(await readFile(document, 'utf8'), 'kept');
+});
+
+test('[::] leaves the family to Node.js, which takes IPv4 on a kernel without IPv6', async (context) => {
+  const { mock } = context.mock.method(Server.prototype, 'listen');
+  const listener = await Listener.open({ urls: ['http://[::]:0'], option: 'any', connectionsMax: 10, clock });
+  context.after(async () => listener.close(clock, 0));
+  assert.deepEqual(mock.calls[0]?.arguments[0], { port: 0, exclusive: true });
+  assert.match(listener.urls.join(), /^http:\/\/\[::\]:[1-9]\d*$/);
 });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { lstat, unlink } from 'node:fs/promises';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { unmocked } from '@quorate/grpc/internal/socket-path';
-import { advice, setting, type Wording } from '@quorate/protocol/internal';
+import { unmocked } from '@quorate/grpc/socket-path';
+import { advice, setting, type Wording } from '@quorate/text';
 import type { Clock } from '@quorate/replica';
 import { formatUrl } from '../../configuration/network-address.ts';
 import { ServerError, type ServerErrorCode } from '../../server-error.ts';
@@ -199,8 +199,10 @@ async function listen(server: Server, { url, address }: Endpoint, option: string
   await new Promise<void>((resolve, reject) => {
     const fail = (error: NodeJS.ErrnoException): void => reject(toServerError(error, url, option));
     server.once('error', fail);
+    // Without a host, Node.js binds `::`, and falls back to `0.0.0.0` on a kernel without IPv6.
+    const target = 'host' in address && address.host === '::' ? { port: address.port } : address;
     // Without `exclusive`, the primary of node:cluster would distribute one port's connections among several members.
-    server.listen({ ...address, exclusive: true }, () => {
+    server.listen({ ...target, exclusive: true }, () => {
       server.off('error', fail);
       resolve();
     });

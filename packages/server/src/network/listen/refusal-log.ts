@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { advice, logged, type Wording } from '@quorate/protocol/internal';
+import { advice, logged, type Wording } from '@quorate/text';
 import type { Clock, Logger } from '@quorate/replica';
 
 const intervalMs = 10_000;

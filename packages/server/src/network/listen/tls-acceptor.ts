@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
-import { FairPool, shareWarning } from '@quorate/api/internal';
+import { FairPool, shareWarning } from '@quorate/api';
 import type { Clock, Logger } from '@quorate/replica';
 import type { TlsParameters, TransportSecurity } from '../../configuration/transport-security.ts';
 import { commonNameOf, describeCertificate } from '../tls/certificate-names.ts';

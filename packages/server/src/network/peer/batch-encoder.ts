@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Message } from '@quorate/raft';
-import type { StampedMessage } from '@quorate/replica/internal';
+import type { StampedMessage } from '@quorate/replica';
 import type { KnownClaim } from './claim-codec.ts';
 import { encodeHeader } from './frame.ts';
 import { encodeBatch } from './message-codec.ts';

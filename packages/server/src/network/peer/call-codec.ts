@@ -6,8 +6,8 @@ import {
   type PeerRequest,
   type PeerResponse,
   refuse,
+  type StampedRequest,
 } from '@quorate/replica';
-import type { StampedRequest } from '@quorate/replica/internal';
 import { changeOf, type KnownClaim, ReceivedClaims } from './claim-codec.ts';
 import { decodePayload, MalformedFrame } from './frame.ts';
 import { checkedUrls, configurationFromWire, configurationToWire } from './message-codec.ts';

@@ -1,4 +1,4 @@
-import type { HistoryClaim } from '@quorate/replica/internal';
+import type { HistoryClaim } from '@quorate/replica';
 
 /*
  * Every message and call has its sender's `HistoryClaim`. The claim changes at most once per tick, and its lineage

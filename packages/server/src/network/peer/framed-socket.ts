@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { adviceOf, type Wording } from '@quorate/protocol/internal';
+import { adviceOf, type Wording } from '@quorate/text';
 import type { Clock, Timer } from '@quorate/replica';
 import { type Traffic } from './traffic.ts';
 import { encodeHeader, type Frame, FrameReader, type FrameType, MalformedFrame } from './frame.ts';

@@ -28,14 +28,14 @@ test('a caller that announces no version is a peer until the cluster version is 
 });
 
 test('a member that is too old learns the version, in the field that its release prints', () => {
-  const reply = encodeHelloReply(member(n1, 7), 'too-old', false);
+  const reply = encodeHelloReply(member(n1, 8), 'too-old', false);
   assert.partialDeepStrictEqual(wire.HelloReply.decode(reply), {
     status: wire.HelloReply_Status.UNSUPPORTED_VERSION,
-    protocolVersion: 7,
+    protocolVersion: 8,
   });
   assert.equal(
     checkHelloReply(reply, member(n2, 0), n1)?.message,
-    'its cluster has version 7, and this release understands up to 6; upgrade this member',
+    'its cluster has version 8, and this release understands up to 7; upgrade this member',
   );
 });
 

@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import { clusterVersionMax } from '@quorate/kv/internal';
-import { type Advice, advice, setting, type Wording } from '@quorate/protocol/internal';
-import { peerProblemPhrases } from '@quorate/protocol/internal/findings';
+import { clusterVersionMax } from '@quorate/kv';
+import { type Advice, advice, setting, type Wording } from '@quorate/text';
+import { peerProblemPhrases } from '@quorate/text/findings';
 import * as wire from '@quorate/protocol/peer';
 import { formatMemberId, type LogIndex, type MemberId, toLogIndex } from '@quorate/raft';
-import { areOfOtherTimelines, type HistoryClaim, type TimelineHandshake } from '@quorate/replica/internal';
+import { areOfOtherTimelines, type HistoryClaim, type TimelineHandshake } from '@quorate/replica';
 import { decodePayload } from './frame.ts';
 
 /** The version of the peer protocol. Both sides must have the same one. */
@@ -14,7 +14,7 @@ export const peerProtocolVersion = 1;
 export type MemberIntroduction = {
   readonly clusterId: bigint;
   readonly self: MemberId;
-  /** Only earlier releases and members without data use this URL to connect to this member. */
+  /** Only members without data use this URL to connect to this member. */
   readonly peerUrl: string;
   /** The log index of the member's last committed configuration. */
   readonly asOf: LogIndex;
@@ -52,7 +52,7 @@ export type Refusal =
 
 /** The result of checking a Hello. */
 export type CheckedHello =
-  | { readonly accepted: true; readonly from: MemberId; readonly greeting: bigint | null }
+  | { readonly accepted: true; readonly from: MemberId; readonly greeting: bigint }
   | { readonly accepted: false; readonly refusal: Refusal; readonly explanation: Wording };
 
 /**
@@ -123,7 +123,7 @@ export function checkHello(
     const explanation = `${hello.from.toString(16)} is not a member of this cluster`;
     return { accepted: false, refusal: 'unknown-sender', explanation };
   }
-  return { accepted: true, from: hello.from as MemberId, greeting: hello.greeting ?? null };
+  return { accepted: true, from: hello.from as MemberId, greeting: hello.greeting ?? 0n };
 }
 
 /** The reply to a Hello. `refusal` is null if the caller is accepted. */

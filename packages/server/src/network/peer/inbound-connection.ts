@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { type Wording } from '@quorate/protocol/internal';
+import type { Wording } from '@quorate/text';
 import type { MemberId, Message } from '@quorate/raft';
 import { type Clock, type PeerAnswer, type PeerRequest, refuse, type Timer } from '@quorate/replica';
 import { remoteOf } from '../listen/refusal-log.ts';
@@ -38,7 +38,7 @@ export type InboundConnectionOptions = {
    * Confirms the caller's identity, and that it has no other live connection. Resolves with null if the caller is
    * accepted.
    */
-  readonly admit: (from: MemberId, greeting: bigint | null) => Promise<AdmissionRefusal | null>;
+  readonly admit: (from: MemberId, greeting: bigint) => Promise<AdmissionRefusal | null>;
   /** The caller was accepted. */
   readonly established: (from: MemberId) => void;
   /** The caller was refused. The connection is closed already. */

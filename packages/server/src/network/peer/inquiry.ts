@@ -1,10 +1,9 @@
-import { clusterVersionMax } from '@quorate/kv/internal';
-import { carryAdvice } from '@quorate/protocol/internal';
-import { peerProblemPhrases } from '@quorate/protocol/internal/findings';
+import { clusterVersionMax } from '@quorate/kv';
+import { carryAdvice } from '@quorate/text';
+import { peerProblemPhrases } from '@quorate/text/findings';
 import * as wire from '@quorate/protocol/peer';
 import { type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
-import type { Clock } from '@quorate/replica';
-import type { Admission, Description } from '@quorate/replica/internal';
+import type { Admission, Clock, Description } from '@quorate/replica';
 import { decodePayload, MalformedFrame } from './frame.ts';
 import { FramedSocket } from './framed-socket.ts';
 import { explainForeignCertificate, explainOldSelf, peerProtocolVersion } from './greeting.ts';
@@ -14,7 +13,7 @@ import { type PeerLinks, whenConnected } from './peer-links.ts';
 /** An admission request. `applicant` is the `memberId` with which the waiting process answers inquiries. */
 export type Application = Admission & { readonly applicant: MemberId };
 
-/** The answer to an admission request. Earlier releases set neither field. */
+/** The answer to an admission request. */
 export type Verdict = { readonly admittedAs?: MemberId | undefined; readonly refusal?: string | undefined };
 
 /** A member's reply to an inquiry. */

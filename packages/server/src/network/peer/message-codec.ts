@@ -10,7 +10,7 @@ import {
   toMemberId,
   toTerm,
 } from '@quorate/raft';
-import type { StampedMessage } from '@quorate/replica/internal';
+import type { StampedMessage } from '@quorate/replica';
 import { MalformedValue } from '../../configuration/configuration-error.ts';
 import { parseUrl } from '../../configuration/network-address.ts';
 import { changeOf, type KnownClaim, ReceivedClaims } from './claim-codec.ts';

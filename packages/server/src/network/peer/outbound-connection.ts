@@ -1,7 +1,6 @@
 import type { Socket } from 'node:net';
 import type { MemberId } from '@quorate/raft';
-import type { Clock, PeerAnswer, Timer } from '@quorate/replica';
-import type { StampedMessage, StampedRequest } from '@quorate/replica/internal';
+import type { Clock, PeerAnswer, StampedMessage, StampedRequest, Timer } from '@quorate/replica';
 import type { BatchEncoder } from './batch-encoder.ts';
 import { decodeAnswer, encodeCall } from './call-codec.ts';
 import type { KnownClaim } from './claim-codec.ts';

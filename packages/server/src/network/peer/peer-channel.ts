@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { doublings, Histogram } from '@quorate/api/internal';
-import { advice, logged, type Wording } from '@quorate/protocol/internal';
+import { doublings, Histogram } from '@quorate/api';
+import { advice, logged, type Wording } from '@quorate/text';
 import type { LogIndex, Message } from '@quorate/raft';
 import type {
   CallSending,
   Clock,
+  HistoryClaim,
   Logger,
   Peer,
   PeerAnswer,
@@ -12,7 +13,6 @@ import type {
   Random,
   Timer,
 } from '@quorate/replica';
-import type { HistoryClaim } from '@quorate/replica/internal';
 import { Backoff } from './backoff.ts';
 import type { BatchEncoder } from './batch-encoder.ts';
 import type { MemberIntroduction, HelloRefusal } from './greeting.ts';

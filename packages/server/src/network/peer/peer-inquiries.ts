@@ -1,8 +1,6 @@
 import { type LoggedConfiguration, type MemberId, noIndex } from '@quorate/raft';
-import type { Clock, Peer } from '@quorate/replica';
-import { areOfOtherTimelines, type TimelineHandshake } from '@quorate/replica/internal';
+import { areOfOtherTimelines, type Clock, type Peer, type TimelineHandshake } from '@quorate/replica';
 import { type ClusterDescription, type GreetingQuestion, inquire } from './inquiry.ts';
-import { newGreeting } from './greeting.ts';
 import type { PeerLinks } from './peer-links.ts';
 
 export type PeerInquiriesOptions = {
@@ -28,13 +26,12 @@ export class PeerInquiries {
   }
 
   /** Asks the peer, at all its URLs, whether it has connected with this greeting. Null if it does not answer. */
-  async hasCalled(peer: Peer, greeting: bigint | null): Promise<boolean | null> {
-    // An old release sends no greeting, and cannot answer the question either.
-    const question = { from: this.#options.self, greeting: greeting ?? newGreeting() };
+  async hasCalled(peer: Peer, greeting: bigint): Promise<boolean | null> {
+    const question = { from: this.#options.self, greeting };
     const answers = peer.urls.map(async (url) => {
       const description = await this.#ask(url, question);
       if (description?.memberId !== peer.id) return null;
-      return description.isOwnGreeting ?? greeting === null;
+      return description.isOwnGreeting === true;
     });
     return firstTrue(answers);
   }

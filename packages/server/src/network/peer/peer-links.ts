@@ -7,9 +7,9 @@ import {
   type SecureContext,
   type TLSSocket,
 } from 'node:tls';
-import { unmocked } from '@quorate/grpc/internal/socket-path';
-import { advice, carryAdvice, setting, type Wording } from '@quorate/protocol/internal';
-import { peerProblemPhrases } from '@quorate/protocol/internal/findings';
+import { unmocked } from '@quorate/grpc/socket-path';
+import { advice, carryAdvice, setting, type Wording } from '@quorate/text';
+import { peerProblemPhrases } from '@quorate/text/findings';
 import { isExposed, type NetworkAddress, parseUrl } from '../../configuration/network-address.ts';
 import type { TlsParameters, TransportSecurity } from '../../configuration/transport-security.ts';
 import { describeCertificate, isForPeerUrl } from '../tls/certificate-names.ts';

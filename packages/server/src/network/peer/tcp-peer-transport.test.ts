@@ -71,10 +71,10 @@ async function playedConversation(host: PeerHost): Promise<RawPeer> {
 test('a member that wants to join learns that it is too old for the cluster', async () => {
   const host = await open(1n);
   const options = { links: new PlainLinks(false), clock: new ManualClock(), timeoutMs: 1, signal: undefined };
-  host.requiredVersion = 6;
-  assert.equal((await inquire(host.url, options)).memberId, n1);
   host.requiredVersion = 7;
-  await assert.rejects(inquire(host.url, options), /its cluster has version 7, .*; upgrade this member/);
+  assert.equal((await inquire(host.url, options)).memberId, n1);
+  host.requiredVersion = 8;
+  await assert.rejects(inquire(host.url, options), /its cluster has version 8, .*; upgrade this member/);
 });
 
 test("members receive their peers' messages in order", async () => {

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { carryAdvice } from '@quorate/protocol/internal';
+import { carryAdvice } from '@quorate/text';
 import {
   formatMemberId,
   type LoggedConfiguration,
@@ -11,6 +11,7 @@ import {
 import {
   type Call,
   type Clock,
+  type Description,
   type Logger,
   type Peer,
   PeerCalls,
@@ -19,9 +20,10 @@ import {
   type PeerTransport,
   type Random,
   type ResponseTo,
+  type TimelineHandshake,
+  timelineHandshakeOf,
   type Timer,
 } from '@quorate/replica';
-import { type Description, type TimelineHandshake, timelineHandshakeOf } from '@quorate/replica/internal';
 import { RefusalLog, remoteOf } from '../listen/refusal-log.ts';
 import { BatchEncoder } from './batch-encoder.ts';
 import type { EndReason } from './framed-socket.ts';
@@ -397,7 +399,7 @@ export class TcpPeerTransport implements PeerTransport {
    */
   async #admit(
     from: MemberId,
-    greeting: bigint | null,
+    greeting: bigint,
     connection: InboundConnection,
   ): Promise<AdmissionRefusal | null> {
     // Take this connection out of the set that awaits a Hello, so that a flood of new connections cannot evict it.

@@ -1,6 +1,6 @@
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { namesHost } from '@quorate/protocol/internal';
+import { namesHost } from '@quorate/text';
 import { MalformedValue } from '../../configuration/configuration-error.ts';
 import { formatUrl, parseUrl } from '../../configuration/network-address.ts';
 

@@ -1,5 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
-import { peerProblemPhrases } from '@quorate/protocol/internal/findings';
+import { peerProblemPhrases } from '@quorate/text/findings';
 import type { TransportSecurity } from '../../configuration/transport-security.ts';
 import { commonNameOf, isForHost, serialNumberOf } from './certificate-names.ts';
 import type { Credentials } from './credentials.ts';

@@ -2,15 +2,9 @@ import assert from 'node:assert/strict';
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import type { CertifiedKey } from '@quorate/certificates';
-import {
-  importOnce,
-  certificateBlocks,
-  type PemBlock,
-  PemError,
-  pemBlocks,
-  pemText,
-} from '@quorate/protocol/internal';
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { importOnce } from '@quorate/protocol/runtime';
+import { certificateBlocks, type PemBlock, pemBlocks, PemError, pemText } from '@quorate/text';
+import { messageOf } from '@quorate/protocol/realms';
 import type { Logger } from '@quorate/replica';
 import type { CertificateFiles } from '../../configuration/transport-security.ts';
 import type { FileContents } from './credential-files.ts';

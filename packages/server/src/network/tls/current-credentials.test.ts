@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, rename, symlink } from 'node:fs/promises';
 import { test } from 'node:test';
 import { CertificateAuthority, type CertifiedKey } from '@quorate/certificates';
-import { savedForms } from '@quorate/protocol/testing';
+import { savedForms } from '@quorate/text/testing';
 import { TestCredentials, testCa, validInTests } from './testing/test-credentials.ts';
 
 function issue(name: string, days = 1_000): CertifiedKey {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { CertifiedKey } from '@quorate/certificates';
-import { importOnce } from '@quorate/protocol/internal';
+import { importOnce } from '@quorate/protocol/runtime';
 import type { Clock, Logger, Timer } from '@quorate/replica';
 import type { FileSystem } from '@quorate/storage';
 import type { CertificateFiles, TransportSecurity } from '../../configuration/transport-security.ts';

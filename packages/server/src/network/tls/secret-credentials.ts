@@ -7,8 +7,8 @@ import {
   type ClusterSecrets,
   parseSecrets,
   secretCaName,
-} from '@quorate/certificates/internal';
-import { certificateBlocks, pemBlocks, pemText } from '@quorate/protocol/internal';
+} from '@quorate/certificates/secret';
+import { certificateBlocks, pemBlocks, pemText } from '@quorate/text';
 import type { Clock, Logger } from '@quorate/replica';
 import type { FileSystem } from '@quorate/storage';
 import type { SecretSource } from '../../configuration/transport-security.ts';

@@ -1,5 +1,5 @@
 import type { BackupState, diagnostics } from '@quorate/protocol';
-import type { ChainCheck } from '@quorate/replica/internal';
+import type { ChainCheck } from '@quorate/replica';
 
 /** The result of a member's listing of its bucket. */
 export type Listing = {

@@ -4,8 +4,8 @@ import {
   type SlowRequests,
   staleMessages,
   type Tokens,
-} from '@quorate/api/internal';
-import type { diagnostics, Settings } from '@quorate/protocol';
+} from '@quorate/api';
+import { AlarmType, type diagnostics, type Settings } from '@quorate/protocol';
 import type { Replica } from '@quorate/replica';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import type { MemberSecurity } from '../../network/member-security.ts';
@@ -71,12 +71,15 @@ export class Checkup {
       expiries: security.expiries(),
       isIsolated: replica.isIsolated,
       stale: staleMessages(replica.store),
+      reserve: replica.store.alarms().some(({ alarm }) => alarm === AlarmType.NOSPACE)
+        ? replica.reserveUse()
+        : null,
       isRotating: security.secretIds().length > 1,
       listsNoPeer:
         initialClusterState === 'auto' &&
         isListedAlone &&
         replica.status().configuration.addresses.length > 1,
-      startsEmpty: configuration.startEmpty === true,
+      startsEmpty: configuration.startEmpty,
       warnings: [...this.#member.mistakes(), ...warnings.list()],
     });
     const slow = slowRequests && slowStageConcerns(slowRequests.lastMinute(), slowRequests.thresholdMs);

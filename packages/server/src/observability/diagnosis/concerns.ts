@@ -1,6 +1,7 @@
 import type { diagnostics } from '@quorate/protocol';
-import { setting } from '@quorate/protocol/internal';
-import { alarmAdvice, isStaleMessage } from '@quorate/protocol/internal/findings';
+import type { Replica } from '@quorate/replica';
+import { setting, sizeText } from '@quorate/text';
+import { alarmAdvice, isStaleMessage } from '@quorate/text/findings';
 import type { Expiry } from '../../network/tls/credentials.ts';
 
 export type Condition = {
@@ -9,6 +10,8 @@ export type Condition = {
   readonly isIsolated: boolean;
   /** The explanation of each STALE alarm. */
   readonly stale?: readonly string[];
+  /** The use of the reserve, while the alarm NOSPACE is raised. */
+  readonly reserve?: ReturnType<Replica['reserveUse']>;
   /** Whether the member trusts two cluster secrets. */
   readonly isRotating: boolean;
   /**
@@ -59,6 +62,7 @@ export function concernsOf({
   expiries,
   isIsolated,
   stale = [],
+  reserve = null,
   isRotating,
   listsNoPeer = false,
   startsEmpty = false,
@@ -68,6 +72,7 @@ export function concernsOf({
   return [
     ...stale.map((text) => ({ check: 'alarms', isFailure: true, text, advice: alarmAdvice.STALE })),
     ...(isIsolated && stale.length === 0 ? [isolation] : []),
+    ...(reserve === null ? [] : [reserveConcern(reserve.usedBytes, reserve.sizeBytes)]),
     ...(isRotating ? [rotation] : []),
     ...(listsNoPeer ? [loneList] : []),
     ...(startsEmpty ? [emptyStart] : []),
@@ -87,4 +92,15 @@ export function concernsOf({
         advice: "Fix the cause. The member's log has the details.",
       })),
   ];
+}
+
+/** This is no failure, because the alarm is one already. */
+function reserveConcern(usedBytes: number, sizeBytes: number): diagnostics.Concern {
+  return {
+    check: 'reserve',
+    isFailure: false,
+    text: `${sizeText(usedBytes)} of ${sizeText(sizeBytes)} in use`,
+    advice:
+      "Free space soon. BullMQ's workers stop when half of the reserve is in use, and locks and elections when all is.",
+  };
 }

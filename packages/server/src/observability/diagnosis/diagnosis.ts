@@ -1,7 +1,7 @@
-import { hungDiskProblem } from '@quorate/api/internal';
+import { hungDiskProblem } from '@quorate/api';
 import type { BackupState, diagnostics } from '@quorate/protocol';
-import { peerProblemPhrases } from '@quorate/protocol/internal/findings';
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { peerProblemPhrases } from '@quorate/text/findings';
+import { messageOf } from '@quorate/protocol/realms';
 import type { MemberAddress } from '@quorate/raft';
 import { type Call, PeerCallError, type Replica, ReplicaError } from '@quorate/replica';
 import type { FileSystem } from '@quorate/storage';
@@ -71,7 +71,7 @@ export class Diagnosis {
     const history = this.#options.history?.();
     // Read the backup state when the check of the bucket starts, because the check covers no later uploads.
     const remembered = this.#options.backup?.();
-    const listing = this.#examineBucket();
+    const listing = this.examineBucket();
     const peers = await Promise.all(others.map((peer) => this.#ping(peer)));
     const disk = await this.#examineDisk();
     const listed = await listing;
@@ -94,7 +94,8 @@ export class Diagnosis {
     };
   }
 
-  async #examineBucket(): Promise<Listing> {
+  /** Lists the backup. Never rejects, and ends within seconds. */
+  async examineBucket(): Promise<Listing> {
     const { member, bucket } = this.#options;
     if (bucket === undefined) return {};
     const abort = new AbortController();
@@ -152,7 +153,7 @@ export class Diagnosis {
       if (error instanceof PeerCallError && error.refusal?.code === 'other-history') {
         return { ...nothing, problem: `it ${peerProblemPhrases.otherTimeline}: ${error.refusal.message}` };
       }
-      const isSilent = error.code === 'not-connected' || error.code === 'unreachable';
+      const isSilent = error.code === 'not-connected';
       if (!isSilent || links === undefined || url === undefined) {
         return { ...nothing, problem: error.message };
       }

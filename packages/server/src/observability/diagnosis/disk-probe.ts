@@ -1,7 +1,7 @@
 import { statfs } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
 import type { diagnostics } from '@quorate/protocol';
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { messageOf } from '@quorate/protocol/realms';
 import { type FileSystem, StorageError, toStorageError } from '@quorate/storage';
 import { toSpace } from '../../platform/disk-space.ts';
 

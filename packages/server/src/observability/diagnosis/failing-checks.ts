@@ -1,5 +1,5 @@
 import type { diagnostics } from '@quorate/protocol';
-import { probeLimits } from '@quorate/protocol/internal/findings';
+import { probeLimits } from '@quorate/text/findings';
 import type { Clock, Timer } from '@quorate/replica';
 
 /** The findings that need I/O, and so come only from an examination. */

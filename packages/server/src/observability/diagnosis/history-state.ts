@@ -1,6 +1,5 @@
 import type { diagnostics } from '@quorate/protocol';
-import type { Replica } from '@quorate/replica';
-import type { RetentionPolicy } from '@quorate/replica/internal';
+import type { Replica, RetentionPolicy } from '@quorate/replica';
 
 /** How much history a store has, and which rule limits it. Undefined while a snapshot is installed. */
 export function historyState(

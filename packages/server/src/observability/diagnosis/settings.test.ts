@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CertificateAuthority } from '@quorate/certificates';
-import { planStart, settingDifferences } from '@quorate/protocol/internal/findings';
+import { planStart, settingDifferences } from '@quorate/text/findings';
 import { options } from '../../configuration/options.ts';
 import { parseConfiguration } from '../../configuration/parse-configuration.ts';
 import { settingsOf, type Trust } from './settings.ts';
@@ -80,4 +80,12 @@ test('files are compared by content, lists in any order, and older releases not 
   assert.deepEqual(differences(settings('--audit-log=a'), settings('--name=b')), [
     '--audit-log differs (n1: set; n2: not set)',
   ]);
+});
+
+test('the default upload interval is reported as members of 1.x report it', () => {
+  const effectOf = (flag: string) =>
+    settings(`--backup-url=s3://bucket/a ${flag}`.trim()).find(
+      ({ name }) => name === 'backup-upload-interval',
+    )?.effect;
+  assert.deepEqual(['', '--backup-upload-interval=9s'].map(effectOf), ['not set', '9s']);
 });

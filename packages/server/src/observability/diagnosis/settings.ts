@@ -58,7 +58,7 @@ export function settingsOf(configuration: ServerConfiguration, trust: Trust): Se
     shared('cipherSuites', tls.cipherSuites),
     { ...shared('authToken', authToken), effect: options.authToken.type.format(tokens) + tokenKey },
     { ...shared('auditLog', auditLog), effect: auditLog === null ? unset : 'set' },
-    { ...shared('clientSnapshotFormat', clientSnapshotFormat), effect: clientSnapshotFormat ?? 'quorate' },
+    shared('clientSnapshotFormat', clientSnapshotFormat),
     ...retentionSettings(configuration),
     ...backupSettings(configuration),
     // Tells `quorate doctor` that no member can join. Such a member has no peers, so this setting is never compared.
@@ -123,7 +123,7 @@ function retentionSettings({ autoCompaction: policy, usesDefaultRetention }: Ser
       ? { kind: 'time', ms: policy.retentionMs }
       : { kind: 'number', number: policy?.revisions ?? 0 },
   );
-  const argument = usesDefaultRetention === true ? '' : stated;
+  const argument = usesDefaultRetention ? '' : stated;
   return [shared('autoCompactionMode', policy?.mode), { name, effect: argument || unset, argument }];
 }
 
@@ -144,8 +144,10 @@ function backupSettings(configuration: ServerConfiguration): Setting[] {
     shared('backupInterval', configuration.backupInterval),
     shared('backupKeep', configuration.backupKeep),
   ];
+  // Members of 1.x report the default interval as not set, and must not differ during a rolling upgrade.
+  const interval = shared('backupUploadInterval', backup?.uploadIntervalMs);
   return [
     ...passedOn.map((setting) => ({ ...setting, effect: '' })),
-    shared('backupUploadInterval', backup?.uploadIntervalMs),
+    { ...interval, effect: interval.argument || unset },
   ];
 }

@@ -1,5 +1,5 @@
-import { peerProblemPhrases } from '@quorate/protocol/internal/findings';
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { peerProblemPhrases } from '@quorate/text/findings';
+import { messageOf } from '@quorate/protocol/realms';
 import { formatMemberId, type MemberId } from '@quorate/raft';
 import { inquire, type InquiryOptions } from '../../network/peer/inquiry.ts';
 

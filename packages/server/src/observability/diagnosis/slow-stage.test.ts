@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RequestSummary } from '@quorate/api/internal';
+import type { RequestSummary } from '@quorate/api';
 import { ManualClock, silentLogger } from '@quorate/replica/testing';
 import { StandingWarnings } from '../logging/standing-warnings.ts';
 import { slowStageConcerns } from './slow-stage.ts';

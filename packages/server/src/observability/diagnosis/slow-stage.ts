@@ -1,7 +1,7 @@
-import type { RequestSummary } from '@quorate/api/internal';
+import type { RequestSummary } from '@quorate/api';
 import type { diagnostics } from '@quorate/protocol';
-import { setting } from '@quorate/protocol/internal';
-import type { Stage } from '@quorate/replica/internal';
+import { setting } from '@quorate/text';
+import type { Stage } from '@quorate/replica';
 
 /**
  * Slow requests are a concern only if all of these thresholds are reached. One stall is not enough, however many

@@ -1,4 +1,4 @@
-import type { Histogram, StatusName } from '@quorate/api/internal';
+import type { Histogram, StatusName } from '@quorate/api';
 import type { diagnostics } from '@quorate/protocol';
 import type { Clock, Timer } from '@quorate/replica';
 import type { MetricSources } from '../metrics/member-metrics.ts';

@@ -12,9 +12,8 @@ test('the format json has one object a line, with the member and the fields', ()
   const lines: string[] = [];
   loggerInto(lines, { logFormat: 'auto' }).child({ component: 'raft' }).info({ term: 3 }, 'now leader');
   assert.equal(lines.length, 1);
-  const { ts, time, caller, ...rest } = JSON.parse(lines[0] ?? '') as Record<string, unknown>;
+  const { ts, caller, ...rest } = JSON.parse(lines[0] ?? '') as Record<string, unknown>;
   assert.match(String(ts), /^\d{4}-\d\d-\d\dT/);
-  assert.equal(time, ts);
   assert.match(String(caller), /^logging\/create-logger\.test\.ts:\d+$/);
   assert.deepEqual(rest, { level: 'info', member: 'n1', component: 'raft', term: 3, msg: 'now leader' });
 });

@@ -13,7 +13,7 @@ export type LogStream = {
 
 /**
  * Creates the logger of a member, with the configured format and level. Each line has the member's name. The fields
- * `level`, `ts`, `caller` and `msg` are etcd's, for programs that read its log. `time` is a deprecated name of `ts`.
+ * `level`, `ts`, `caller` and `msg` are etcd's, for programs that read its log.
  */
 export function createLogger(
   configuration: Pick<ServerConfiguration, 'name' | 'logLevel' | 'logFormat'>,
@@ -24,10 +24,7 @@ export function createLogger(
   const options = {
     level: logLevel,
     base: { member: name },
-    timestamp: () => {
-      const now = new Date().toISOString();
-      return `,"ts":"${now}","time":"${now}"`;
-    },
+    timestamp: () => `,"ts":"${new Date().toISOString()}"`,
     formatters: { level: (label: string) => ({ level: label }) },
     ...(pretty ? {} : { mixin: () => ({ caller: findCaller() }) }),
   };

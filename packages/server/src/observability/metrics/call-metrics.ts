@@ -5,7 +5,7 @@ import {
   methodKind,
   methodLabels,
   type StatusName,
-} from '@quorate/api/internal';
+} from '@quorate/api';
 import type { Sample, SampledMetric } from './metric.ts';
 
 type Metric = SampledMetric<{ readonly calls: CallStatistics }>;

@@ -1,10 +1,4 @@
-import {
-  doublings,
-  handlingBuckets,
-  methodLabels,
-  requestBuckets,
-  writingTypes,
-} from '@quorate/api/internal';
+import { doublings, handlingBuckets, methodLabels, requestBuckets, writingTypes } from '@quorate/api';
 import { formatMemberId } from '@quorate/raft';
 import type { MetricSources } from './member-metrics.ts';
 import type { HistogramMetric, HistogramSample } from './metric.ts';

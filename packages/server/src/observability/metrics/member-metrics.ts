@@ -5,7 +5,7 @@ import {
   type Histogram,
   type MethodCount,
   runningOf,
-} from '@quorate/api/internal';
+} from '@quorate/api';
 import type { Store } from '@quorate/kv';
 import { formatMemberId, isVoter } from '@quorate/raft';
 import type { Replica } from '@quorate/replica';
@@ -15,17 +15,25 @@ import type { Space } from '../../platform/disk-space.ts';
 import { backupMetrics } from './backup-metrics.ts';
 import { callMetrics } from './call-metrics.ts';
 import type { Sample, SampledMetric } from './metric.ts';
+import { quotaMetrics } from './quota-metrics.ts';
 
 /** The sources of the metrics' values. Except for counters, nothing is kept only for the metrics. */
 export type MetricSources = {
   readonly replica: Pick<
     Replica,
-    'status' | 'measures' | 'isIsolated' | 'spaceQuotaBytes' | 'health' | 'backupStatus'
+    'status' | 'measures' | 'isIsolated' | 'spaceQuotaBytes' | 'health' | 'backupStatus' | 'reserveUse'
   > & {
     readonly clusterVersion: Pick<Replica['clusterVersion'], 'current'>;
     readonly store: Pick<
       Store,
-      'revision' | 'compactedRevision' | 'sizeBytes' | 'sizeInUseBytes' | 'sizes' | 'operations' | 'alarms'
+      | 'revision'
+      | 'compactedRevision'
+      | 'sizeBytes'
+      | 'sizeInUseBytes'
+      | 'sizes'
+      | 'operations'
+      | 'alarms'
+      | 'quotas'
     >;
   };
   readonly peers: () => readonly PeerConnection[];
@@ -385,6 +393,7 @@ export const memberMetrics: readonly Metric[] = [
       certificates().map(({ file, untilMs }) => ({ labels: { file }, value: untilMs / 1000 })),
   ),
   ...backupMetrics,
+  ...quotaMetrics,
   gauge(
     'quorate_cluster_version',
     'The cluster version, as far as the member has applied the log.',

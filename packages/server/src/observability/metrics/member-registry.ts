@@ -1,4 +1,4 @@
-import { doublings, fineDurationBounds, Histogram } from '@quorate/api/internal';
+import { doublings, fineDurationBounds, Histogram } from '@quorate/api';
 import { collectDefaultMetrics, Counter, Gauge, Registry } from 'prom-client';
 import { histogramText } from './histogram-text.ts';
 import type { CommitMeter } from './measured-engine.ts';

@@ -1,4 +1,4 @@
-import type { Histogram } from '@quorate/api/internal';
+import type { Histogram } from '@quorate/api';
 
 /** One value of a metric with its labels. */
 export type Sample = { readonly value: number; readonly labels?: Readonly<Record<string, string>> };

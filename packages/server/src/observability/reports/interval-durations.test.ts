@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fineDurationBounds, Histogram } from '@quorate/api/internal';
+import { fineDurationBounds, Histogram } from '@quorate/api';
 import { IntervalDurations } from './interval-durations.ts';
 
 test('only what came since the last call counts', () => {

@@ -1,4 +1,4 @@
-import type { Histogram } from '@quorate/api/internal';
+import type { Histogram } from '@quorate/api';
 import type { Durations } from '@quorate/protocol';
 
 /**

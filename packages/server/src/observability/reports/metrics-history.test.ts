@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fineDurationBounds, Histogram } from '@quorate/api/internal';
+import { fineDurationBounds, Histogram } from '@quorate/api';
 import { toMemberId, toTerm } from '@quorate/raft';
 import { ManualClock } from '@quorate/replica/testing';
 import { MetricsHistory, samplesMax } from './metrics-history.ts';

@@ -1,4 +1,4 @@
-import type { Histogram } from '@quorate/api/internal';
+import type { Histogram } from '@quorate/api';
 import type { Sample } from '@quorate/protocol';
 import type { Clock, Replica, Timer } from '@quorate/replica';
 import { IntervalDurations } from './interval-durations.ts';

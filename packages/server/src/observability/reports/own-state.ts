@@ -1,8 +1,9 @@
 import type { Store } from '@quorate/kv';
-import type { BackupState, MemberState, Settings } from '@quorate/protocol';
+import type { MemberState, Settings } from '@quorate/protocol';
 import type { Replica, ReportSource } from '@quorate/replica';
 import type { Space } from '../../platform/disk-space.ts';
 import type { Expiry } from '../../network/tls/credentials.ts';
+import type { BackupWatch } from './backup-watch.ts';
 import type { MetricsHistory } from './metrics-history.ts';
 
 export type OwnStateOptions = {
@@ -19,7 +20,7 @@ export type OwnStateOptions = {
   /** The URLs at which other hosts reach the member without TLS. */
   readonly plaintextUrls: readonly string[];
   /** The state of the continuous backup, if the member has one. */
-  readonly backup?: () => BackupState | undefined;
+  readonly backup?: Pick<BackupWatch, 'read'> | undefined;
   readonly checkup?: { settings(): Settings };
 };
 
@@ -35,6 +36,7 @@ export class OwnState implements ReportSource {
 
   async state(samples: number): Promise<MemberState> {
     const { member, history, version, space, security } = this.#options;
+    const backup = await this.#options.backup?.read();
     const disk = space();
     const { leader, term, commitIndex, appliedIndex } = member.status();
     const expiries = security.expiries().map(({ untilMs }) => untilMs);
@@ -59,7 +61,7 @@ export class OwnState implements ReportSource {
       plaintextUrls: [...this.#options.plaintextUrls],
       diskHungMs: member.health.diskHungMs,
       leaderPriority: member.health.leaderPriority,
-      backup: this.#options.backup?.(),
+      ...backup,
       settings: this.#options.checkup?.settings(),
     };
   }

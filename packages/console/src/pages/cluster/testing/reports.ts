@@ -38,7 +38,6 @@ export function memberOf(number: number, changes: Partial<MemberReport> = {}): M
       isLearner: false,
       alarms: [],
       problem: '',
-      isOlderRelease: false,
     },
     peerUrls: [`http://10.0.0.${number}:2380`],
     clientUrls: [`http://10.0.0.${number}:2379`],

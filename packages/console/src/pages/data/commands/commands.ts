@@ -1,4 +1,4 @@
-import { decodeStrictly, printable } from '@quorate/protocol/printable';
+import { decodeStrictly, printable } from '@quorate/text/printable';
 import { shellArguments, shellWord } from '../../../components/shell-command.ts';
 import { bytesOfKey, type Key } from '../store/key.ts';
 import { type KeyRange, prefixOf, prefixRange } from '../store/key-range.ts';

@@ -3,24 +3,23 @@ import { usePolled } from '../../../api/use-polled.ts';
 import { may } from '../../../api/rights.ts';
 import { Button } from '../../../components/button.tsx';
 import { CommandBlock } from '../../../components/command-block.tsx';
-import { ConfirmDialog } from '../../../components/confirm-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { formatBytes } from '../../../components/units.ts';
+import { useUnsaved } from '../../../components/use-unsaved.ts';
 import { keyCommand } from '../commands/commands.ts';
 import { EditKey } from '../edit/edit-key.tsx';
+import { KeyDialog, type KeyQuestion } from '../edit/key-dialog.tsx';
 import { KeyHistory } from '../history/key-history.tsx';
-import { type Key, shownKey } from '../store/key.ts';
-import { singleKey } from '../store/key-range.ts';
+import type { Key } from '../store/key.ts';
 import type { Entry } from '../store/key-store.ts';
-import { commit } from '../store/transaction.ts';
 import { download, fileNameOf } from '../value/download.ts';
 import { ValueView } from '../value/value-view.tsx';
 import { addressOfView } from '../workspace/data-address.ts';
-import { type Draft, draftOf } from '../workspace/draft.ts';
+import { type Draft, draftOf, isEdited } from '../workspace/draft.ts';
 import type { Workspace } from '../workspace/workspace.ts';
 import { Facts } from './facts.tsx';
 import { KeyHeading } from '../workspace/key-heading.tsx';
-import { LeaseStatus } from './lease-status.tsx';
+import { LeaseStatus } from '../workspace/lease-status.tsx';
 import { OwnedName } from './owned-name.tsx';
 
 type KeyViewProps = {
@@ -33,32 +32,27 @@ const intervalMs = 3_000;
 
 /** A key with its value or its history. It follows the changes of others. */
 export function KeyView({ workspace, name, showsHistory }: KeyViewProps) {
-  const { store, drafts } = workspace;
+  const { api, store } = workspace;
   /** Grows after each change that is made here, so that the key is read again. */
   const [changes, setChanges] = useState(0);
-  const [draft, setDraft] = useState<Draft | null>(drafts.get(name) ?? null);
+  const [question, setQuestion] = useState<KeyQuestion | null>(null);
   const [last] = useState<{ entry: Entry | null }>({ entry: null });
   const { value: state, error } = usePolled(
     async (signal) => {
       last.entry = await (last.entry === null
         ? store.read(name, 0, signal)
         : store.readAgain(last.entry, signal));
-      return { entry: last.entry };
+      return { entry: last.entry, changes };
     },
     intervalMs,
     [store, changes],
   );
-  const change = (edited: Draft | null): void => {
-    setDraft(edited);
-    if (edited === null) drafts.delete(name);
-    else drafts.set(name, edited);
-  };
   const changed = (): void => {
-    change(null);
     setChanges(changes + 1);
     void workspace.tree.refresh();
   };
   const entry = state?.entry ?? null;
+  const ask = (value: Uint8Array | null): void => setQuestion({ key: name, seen: entry, value });
   return (
     <>
       <KeyHeading name={name} />
@@ -75,27 +69,21 @@ export function KeyView({ workspace, name, showsHistory }: KeyViewProps) {
           History
         </a>
       </nav>
-      {showsHistory ? (
-        state !== null && <KeyHistory workspace={workspace} name={name} current={entry} onChange={changed} />
-      ) : draft !== null ? (
-        <EditKey
-          workspace={workspace}
-          name={name}
-          draft={draft}
-          onChange={change}
-          onCancel={() => change(null)}
-          onEnd={changed}
-        />
-      ) : (
-        state !== null && (
+      {/* What was read before an own change would be the guard of the next one. */}
+      {state?.changes === changes &&
+        (showsHistory ? (
+          <KeyHistory workspace={workspace} name={name} current={entry} onRestore={ask} />
+        ) : (
           <Value
             workspace={workspace}
             name={name}
             entry={entry}
-            onEdit={() => change(draftOf(entry))}
+            onDelete={() => ask(null)}
             onChange={changed}
           />
-        )
+        ))}
+      {question !== null && (
+        <KeyDialog api={api} question={question} onChange={changed} onClose={() => setQuestion(null)} />
       )}
     </>
   );
@@ -123,12 +111,29 @@ type ValueProps = {
   readonly workspace: Workspace;
   readonly name: Key;
   readonly entry: Entry | null;
-  readonly onEdit: () => void;
+  readonly onDelete: () => void;
   readonly onChange: () => void;
 };
 
-function Value({ workspace, name, entry, onEdit, onChange }: ValueProps) {
-  const [isDeleting, setDeleting] = useState(false);
+function Value({ workspace, name, entry, onDelete, onChange }: ValueProps) {
+  const [draft, setDraft] = useState<Draft | null>(null);
+  useUnsaved(draft !== null && isEdited(draft));
+  const onEdit = (): void => setDraft(draftOf(entry));
+  if (draft !== null) {
+    return (
+      <EditKey
+        workspace={workspace}
+        name={name}
+        draft={draft}
+        onChange={setDraft}
+        onCancel={() => setDraft(null)}
+        onEnd={() => {
+          setDraft(null);
+          onChange();
+        }}
+      />
+    );
+  }
   if (entry === null) {
     return (
       <>
@@ -140,17 +145,6 @@ function Value({ workspace, name, entry, onEdit, onChange }: ValueProps) {
       </>
     );
   }
-  const remove = async (): Promise<void> => {
-    const { modRevision } = entry;
-    const range = singleKey(name);
-    const revision = await commit(
-      workspace.api,
-      [{ kind: 'unchanged', key: name, modRevision }],
-      [{ kind: 'delete', range }],
-    );
-    if (revision === null) throw new Error('somebody has changed this key meanwhile: look at it again');
-    onChange();
-  };
   return (
     <>
       <ValueView
@@ -158,7 +152,7 @@ function Value({ workspace, name, entry, onEdit, onChange }: ValueProps) {
         actions={
           <>
             {may.writeKey(name) && (
-              <Button kind="destructive" onClick={() => setDeleting(true)}>
+              <Button kind="destructive" onClick={onDelete}>
                 Delete
               </Button>
             )}
@@ -172,17 +166,6 @@ function Value({ workspace, name, entry, onEdit, onChange }: ValueProps) {
         }
       />
       <CommandBlock command={keyCommand('get', name)} />
-      {isDeleting && (
-        <ConfirmDialog
-          title={`Delete ${shownKey(name)}?`}
-          consequence="You can restore it from its history until that is compacted."
-          action="Delete"
-          isDangerous
-          command={keyCommand('del', name)}
-          onConfirm={remove}
-          onClose={() => setDeleting(false)}
-        />
-      )}
     </>
   );
 }

@@ -24,6 +24,8 @@ type PrefixViewProps = { readonly workspace: Workspace; readonly prefix: Key };
 type Action = 'export' | 'import' | 'copy' | 'delete';
 
 const intervalMs = 5_000;
+/** Counting takes as long as there are keys, so more than these are counted only once. */
+const recountedMax = 10_000;
 const shownMax = 20;
 const previewBytes = 120;
 
@@ -31,6 +33,7 @@ const previewBytes = 120;
 export function PrefixView({ workspace, prefix }: PrefixViewProps) {
   const range = prefixRange(prefix);
   const [action, setAction] = useState<Action | null>(null);
+  const [message, setMessage] = useState<string | null>(null);
   const inputs = [workspace, prefix, action];
   const { value: listing, error } = usePolled(
     (signal) => workspace.store.list(range, { prefix, separator: '', limit: shownMax, previewBytes }, signal),
@@ -38,17 +41,27 @@ export function PrefixView({ workspace, prefix }: PrefixViewProps) {
     inputs,
   );
   const isRefused = error instanceof ApiError && error.code === permissionDenied && prefix === '';
-  // Counting takes as long as there are keys, so it is not repeated. What went wrong is shown with the keys.
-  const { value: total } = usePolled((signal) => workspace.store.count(range, signal), null, inputs);
-  const props = { workspace, prefix, onClose: () => setAction(null) };
-  if (isRefused) return <ReadablePrefixes roots={workspace.tree.roots} />;
+  const props = { workspace, prefix, onClose: () => setAction(null), onDone: setMessage };
+  const open = (opened: Action): void => {
+    setMessage(null);
+    setAction(opened);
+  };
+  if (isRefused && action === null) return <ReadablePrefixes roots={workspace.tree.roots} />;
   return (
     <>
       <KeyHeading name={prefix} />
       <Notice title="Cannot read these keys" error={error} />
       <p class="summary" role="status" hidden={error !== null}>
-        {total === null ? 'Counting…' : counted(total.count, 'key')}
-        {listing !== null && listing.next !== null && `, of which these are the first ${shownMax}`}
+        {listing === null ? (
+          'Counting…'
+        ) : listing.next === null ? (
+          counted(listing.items.length, 'key')
+        ) : (
+          <Total key={action === null} workspace={workspace} range={range} shown={listing.items.length} />
+        )}
+      </p>
+      <p class="outcome" role="status" hidden={message === null}>
+        {message}
       </p>
       <div class="toolbar">
         {may.writeSome(range) && (
@@ -56,11 +69,11 @@ export function PrefixView({ workspace, prefix }: PrefixViewProps) {
             New key
           </a>
         )}
-        {may.writeSome(range) && <Button onClick={() => setAction('import')}>Import</Button>}
-        <Button onClick={() => setAction('export')}>Export</Button>
-        {may.writeSome() && <Button onClick={() => setAction('copy')}>Copy to…</Button>}
+        {may.writeSome(range) && <Button onClick={() => open('import')}>Import</Button>}
+        <Button onClick={() => open('export')}>Export</Button>
+        {may.writeSome() && <Button onClick={() => open('copy')}>Copy to…</Button>}
         {may.write(range) && (
-          <Button kind="destructive" onClick={() => setAction('delete')}>
+          <Button kind="destructive" onClick={() => open('delete')}>
             Delete
           </Button>
         )}
@@ -82,6 +95,24 @@ export function PrefixView({ workspace, prefix }: PrefixViewProps) {
       {action === 'delete' && <DeleteDialog {...props} />}
     </>
   );
+}
+
+type TotalProps = { readonly workspace: Workspace; readonly range: KeyRange; readonly shown: number };
+
+/** The number of keys in a range that has more than are shown. */
+function Total({ workspace, range, shown }: TotalProps) {
+  const [last] = useState({ count: 0, revision: 0 });
+  const { value: total } = usePolled(
+    async (signal) =>
+      last.count > recountedMax ? last : Object.assign(last, await workspace.store.count(range, signal)),
+    intervalMs,
+    [workspace],
+  );
+  const number =
+    total === null || total.count < shown
+      ? `More than ${counted(shown, 'key')}`
+      : counted(total.count, 'key') + (total.count > recountedMax ? ` at revision ${total.revision}` : '');
+  return <>{`${number}, of which these are the first ${shown}`}</>;
 }
 
 function columnsFor({ api }: Workspace, prefix: Key): readonly Column<FolderEntry>[] {

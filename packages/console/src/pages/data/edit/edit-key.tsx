@@ -1,19 +1,20 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+import type { Api } from '../../../api/api.ts';
 import { Button } from '../../../components/button.tsx';
 import { CommandBlock } from '../../../components/command-block.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { submitted } from '../../../components/submitted.ts';
 import { useAttempts } from '../../../components/use-attempts.ts';
-import { putCommand } from '../commands/commands.ts';
+import { putCommand, type PutLease } from '../commands/commands.ts';
 import { DetailHeading } from '../workspace/key-heading.tsx';
 import { type Key, shownKey } from '../store/key.ts';
-import type { Entry } from '../store/key-store.ts';
-import { DifferenceView } from '../value/difference-view.tsx';
-import { type Draft, valueOf } from '../workspace/draft.ts';
+import { KeyWriter, type Refusal } from '../store/key-writer.ts';
+import { type Draft, endOf, rebased, valueOf } from '../workspace/draft.ts';
+import { ForceChoice } from '../workspace/force-choice.tsx';
 import type { Workspace } from '../workspace/workspace.ts';
 import { DraftForm } from './draft-form.tsx';
-import { leaseOf, save } from './save.ts';
+import { KeyChange, TheirChange } from './key-change.tsx';
 
 type EditKeyProps = {
   readonly workspace: Workspace;
@@ -27,15 +28,14 @@ type EditKeyProps = {
   readonly children?: ComponentChildren;
 };
 
-const noValue = new Uint8Array();
-
 /** Edits a value. Shows what will change before it is saved, and what others have changed meanwhile. */
 export function EditKey(props: EditKeyProps) {
-  const { workspace, name, draft, onChange, onEnd, onCancel, children } = props;
+  const { workspace, name, draft, onChange, onEnd } = props;
+  const [writer] = useState(() => new KeyWriter(workspace.api));
   const [isReviewing, setReviewing] = useState(false);
-  const { isBusy: isSaving, error, attempt } = useAttempts();
-  /** What others have made of the key since the edit began. */
-  const [theirs, setTheirs] = useState<{ readonly entry: Entry | null } | null>(null);
+  const { isBusy: isSaving, error, attempt, forgetError } = useAttempts();
+  const [refusal, setRefusal] = useState<Refusal | null>(null);
+  const [isForced, setForced] = useState(false);
   const review = (): void =>
     void attempt(async () => {
       valueOf(draft); // Throws if it cannot be saved.
@@ -43,42 +43,63 @@ export function EditKey(props: EditKeyProps) {
     });
   const saveDraft = async (edited: Draft): Promise<void> =>
     attempt(async () => {
-      if (await save(workspace, name, edited)) onEnd();
-      else setTheirs({ entry: await workspace.store.read(name) });
+      const write = { key: name, seen: edited.base, value: valueOf(edited), end: endOf(edited), isForced };
+      const refused = await writer.write(write);
+      if (refused === null) onEnd();
+      else setRefusal(refused);
     });
   const edit = (edited: Draft): void => {
     setReviewing(false);
-    setTheirs(null);
+    setRefusal(null);
+    setForced(false);
+    forgetError();
     onChange(edited);
   };
-  if (theirs !== null) {
+  if (refusal !== null) {
+    const mine = rebased(draft, refusal.theirs);
     return (
-      <Conflict
-        draft={draft}
-        theirs={theirs.entry}
-        error={error}
-        isSaving={isSaving}
-        onEdit={edit}
-        onSave={(edited) => void saveDraft(edited)}
-        onEnd={onEnd}
-      />
+      <>
+        <Conflict api={workspace.api} draft={draft} refusal={refusal} />
+        <ForceChoice isForced={isForced} onChange={setForced} />
+        <Notice title="The value was not saved" error={error} />
+        <div class="actions">
+          <Button disabled={isSaving} onClick={() => edit(mine)}>
+            Go on editing
+          </Button>
+          <Button disabled={isSaving} onClick={onEnd}>
+            Take theirs
+          </Button>
+          <Button kind="danger" disabled={isSaving} onClick={() => void saveDraft(mine)}>
+            Save mine instead
+          </Button>
+        </div>
+      </>
     );
   }
   if (isReviewing) {
     return (
-      <Review name={name} draft={draft}>
+      <>
+        <Review {...props} />
         <Notice title="The value was not saved" error={error} />
         <div class="actions">
-          <Button onClick={() => edit(draft)}>Back</Button>
+          <Button disabled={isSaving} onClick={() => edit(draft)}>
+            Back
+          </Button>
           <Button kind="primary" disabled={isSaving} onClick={() => void saveDraft(draft)}>
             Save
           </Button>
         </div>
-      </Review>
+      </>
     );
   }
+  return <Form {...props} error={error} onReview={review} />;
+}
+
+type FormProps = EditKeyProps & { readonly error: Error | null; readonly onReview: () => void };
+
+function Form({ draft, error, children, onChange, onCancel, onReview }: FormProps) {
   return (
-    <form onSubmit={submitted(review)}>
+    <form onSubmit={submitted(onReview)}>
       {children}
       <DraftForm draft={draft} onChange={onChange} />
       <Notice title="This cannot be saved" error={error} />
@@ -92,64 +113,43 @@ export function EditKey(props: EditKeyProps) {
   );
 }
 
-/** A lease that the key has no more cannot be kept. */
-function endingFor({ ending }: Draft, entry: Entry | null): Draft['ending'] {
-  return ending === 'lease' && (entry === null || entry.lease === null) ? 'never' : ending;
-}
-
-function Review({ name, draft, children }: Pick<EditKeyProps, 'name' | 'draft' | 'children'>) {
+function Review({ workspace: { api }, name, draft }: EditKeyProps) {
   const { base } = draft;
   const value = valueOf(draft);
   return (
     <>
       <DetailHeading>{base === null ? `Create ${shownKey(name)}?` : 'Save this change?'}</DetailHeading>
-      <DifferenceView label="Your change" before={base?.value ?? noValue} after={value} />
+      <KeyChange api={api} label="Your change" before={base} value={value} end={endOf(draft)} />
       <p class="muted">It is only saved if nobody changes the key before.</p>
       <CommandBlock command={putCommand(name, value, base?.modRevision ?? 0, leaseOf(draft))} />
-      {children}
     </>
   );
 }
 
-type ConflictProps = {
-  readonly draft: Draft;
-  readonly theirs: Entry | null;
-  readonly error: Error | null;
-  readonly isSaving: boolean;
-  readonly onEdit: (draft: Draft) => void;
-  readonly onSave: (draft: Draft) => void;
-  readonly onEnd: () => void;
-};
+type ConflictProps = { readonly api: Api; readonly draft: Draft; readonly refusal: Refusal };
 
-/** Shows what others have made of the key. The user decides what it is to be. */
-function Conflict({ draft, theirs, error, isSaving, onEdit, onSave, onEnd }: ConflictProps) {
-  const rebased = { ...draft, base: theirs, ending: endingFor(draft, theirs) };
+/** Shows what others have made of the key, and what the draft would make of that. */
+function Conflict({ api, draft, refusal }: ConflictProps) {
+  const mine = rebased(draft, refusal.theirs);
   return (
     <>
       <div role="alert">
         <DetailHeading>Somebody has changed this key meanwhile</DetailHeading>
-        {theirs === null ? (
-          <p>It does not exist any more. Yours was not saved.</p>
-        ) : (
-          <>
-            <p>Yours was not saved. Theirs is revision {theirs.modRevision}.</p>
-            <DifferenceView label="Their change" before={draft.base?.value ?? noValue} after={theirs.value} />
-          </>
-        )}
-        <DifferenceView
-          label="What you would change now"
-          before={theirs?.value ?? noValue}
-          after={valueOf(draft)}
-        />
       </div>
-      <Notice title="The value was not saved" error={error} />
-      <div class="actions">
-        <Button onClick={() => onEdit(rebased)}>Go on editing</Button>
-        <Button onClick={onEnd}>Take theirs</Button>
-        <Button kind="danger" disabled={isSaving} onClick={() => onSave(rebased)}>
-          Save mine instead
-        </Button>
-      </div>
+      <TheirChange api={api} seen={draft.base} refusal={refusal} />
+      <KeyChange
+        api={api}
+        label="What you would change now"
+        before={mine.base}
+        value={valueOf(mine)}
+        end={endOf(mine)}
+      />
     </>
   );
+}
+
+/** The lease of a draft, for the command that does the same. */
+function leaseOf({ base, ending, ttlSeconds }: Draft): PutLease {
+  if (ending === 'time') return { ttlSeconds };
+  return { lease: ending === 'lease' ? (base?.lease ?? null) : null };
 }

@@ -1,8 +1,9 @@
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
+import { useUnsaved } from '../../../components/use-unsaved.ts';
 import { DetailHeading } from '../workspace/key-heading.tsx';
 import { type Key, parseKey, shownKey } from '../store/key.ts';
-import { type Draft, draftOf } from '../workspace/draft.ts';
-import { goTo } from '../workspace/data-address.ts';
+import { type Draft, draftOf, isEdited, rebased } from '../workspace/draft.ts';
+import { goTo, type View } from '../workspace/data-address.ts';
 import type { Workspace } from '../workspace/workspace.ts';
 import { EditKey } from './edit-key.tsx';
 
@@ -11,6 +12,12 @@ export function NewKey({ workspace, prefix }: { readonly workspace: Workspace; r
   const [text, setText] = useState(shownKey(prefix));
   const [draft, setDraft] = useState<Draft>(draftOf(null));
   const { key, fault } = parsed(text);
+  /** Where the user goes after Save or Cancel, once nothing counts as unsaved. */
+  const [next, setNext] = useState<View | null>(null);
+  useUnsaved(next === null && (text !== shownKey(prefix) || isEdited(draft)));
+  useEffect(() => {
+    if (next !== null) goTo(next);
+  }, [next]);
   return (
     <>
       <DetailHeading>New key</DetailHeading>
@@ -19,10 +26,10 @@ export function NewKey({ workspace, prefix }: { readonly workspace: Workspace; r
         name={key}
         draft={draft}
         onChange={setDraft}
-        onCancel={() => goTo({ kind: 'prefix', prefix, isOpened: false })}
+        onCancel={() => setNext({ kind: 'prefix', prefix, isOpened: false })}
         onEnd={() => {
           void workspace.tree.refresh();
-          goTo({ kind: 'key', key });
+          setNext({ kind: 'key', key });
         }}
       >
         <label>
@@ -35,6 +42,8 @@ export function NewKey({ workspace, prefix }: { readonly workspace: Workspace; r
             value={text}
             onInput={({ currentTarget }) => {
               setText(currentTarget.value);
+              // After a conflict, the draft is a change of the key with the earlier name.
+              setDraft(rebased(draft, null));
               currentTarget.setCustomValidity(parsed(currentTarget.value).fault);
             }}
           />

@@ -10,32 +10,15 @@ type KeyHistoryProps = {
   readonly workspace: Workspace;
   readonly name: Key;
   readonly current: Entry | null;
-  /** Called after a version was restored. */
-  readonly onChange: () => void;
+  readonly onRestore: (value: Uint8Array) => void;
 };
 
 const pageSize = 50;
 
 /** The versions of a key that can still be read, and the chosen one. */
-export function KeyHistory({ workspace, name, current, onChange }: KeyHistoryProps) {
-  const [history, setHistory] = useState<Versions | null>(null);
-  const [error, setError] = useState<Error | null>(null);
+export function KeyHistory({ workspace, name, current, onRestore }: KeyHistoryProps) {
+  const { history, error, isBehind, hold, follow, loadOlder } = useHistory(workspace, name, current);
   const [chosen, setChosen] = useState<number | null>(null);
-  const load = async (known: Versions | null, signal?: AbortSignal): Promise<void> => {
-    try {
-      const before = known?.versions.at(-1)?.modRevision ?? 0;
-      const answer = await workspace.store.versions(name, before, pageSize, signal);
-      setHistory({ ...answer, versions: [...(known?.versions ?? []), ...answer.versions] });
-      setError(null);
-    } catch (failure) {
-      if (signal?.aborted !== true) setError(failure as Error);
-    }
-  };
-  useEffect(() => {
-    const controller = new AbortController();
-    void load(null, controller.signal);
-    return () => controller.abort();
-  }, [workspace, name, current?.modRevision]);
   const versions = history?.versions ?? [];
   const readable = versions.filter(({ version }) => version > 0);
   const shown = readable.find(({ modRevision }) => modRevision === chosen) ?? readable[0];
@@ -43,6 +26,11 @@ export function KeyHistory({ workspace, name, current, onChange }: KeyHistoryPro
     <div class="history">
       <Notice title="Cannot read the history" error={error} />
       {history !== null && versions.length === 0 && <p>No version of this key can be read any more.</p>}
+      {isBehind && (
+        <p>
+          The key has changed since. <Button onClick={follow}>Show the newest versions</Button>
+        </p>
+      )}
       <ol class="versions" aria-label="Versions, newest first">
         {versions.map((version) => (
           <VersionLine
@@ -50,12 +38,15 @@ export function KeyHistory({ workspace, name, current, onChange }: KeyHistoryPro
             version={version}
             isCurrent={version.modRevision === current?.modRevision}
             isChosen={version === shown}
-            onChoose={() => setChosen(version.modRevision)}
+            onChoose={() => {
+              hold();
+              setChosen(version.modRevision);
+            }}
           />
         ))}
         {history?.hasMore === true && (
           <li>
-            <Button onClick={() => void load(history)}>Show older versions</Button>
+            <Button onClick={loadOlder}>Show older versions</Button>
           </li>
         )}
       </ol>
@@ -67,17 +58,47 @@ export function KeyHistory({ workspace, name, current, onChange }: KeyHistoryPro
       )}
       {shown !== undefined && (
         <PastValue
-          key={`${shown.modRevision} ${current?.modRevision}`}
+          key={shown.modRevision}
           workspace={workspace}
           name={name}
           shown={shown}
           versions={readable}
           current={current}
-          onChange={onChange}
+          onRestore={onRestore}
         />
       )}
     </div>
   );
+}
+
+function useHistory(workspace: Workspace, name: Key, current: Entry | null) {
+  const [history, setHistory] = useState<Versions | null>(null);
+  const [error, setError] = useState<Error | null>(null);
+  /** The key when the user began to use the list. From then on the list stands still, however often the key is written. */
+  const [held, setHeld] = useState<{ readonly entry: Entry | null } | null>(null);
+  const hold = (): void => setHeld(held ?? { entry: current });
+  const load = async (known: Versions | null, signal?: AbortSignal): Promise<void> => {
+    try {
+      const before = known?.versions.at(-1)?.modRevision ?? 0;
+      const answer = await workspace.store.versions(name, before, pageSize, signal);
+      setHistory({ ...answer, versions: [...(known?.versions ?? []), ...answer.versions] });
+      setError(null);
+    } catch (failure) {
+      if (signal?.aborted !== true) setError(failure as Error);
+    }
+  };
+  useEffect(() => {
+    if (held !== null) return undefined;
+    const controller = new AbortController();
+    void load(null, controller.signal);
+    return () => controller.abort();
+  }, [workspace, name, current?.modRevision, held]);
+  const loadOlder = (): void => {
+    hold();
+    void load(history);
+  };
+  const isBehind = held !== null && held.entry?.modRevision !== current?.modRevision;
+  return { history, error, isBehind, hold, follow: () => setHeld(null), loadOlder };
 }
 
 type VersionLineProps = {

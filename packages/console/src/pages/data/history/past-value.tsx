@@ -9,7 +9,6 @@ import type { Entry, PastVersion } from '../store/key-store.ts';
 import { DifferenceView } from '../value/difference-view.tsx';
 import { ValueView } from '../value/value-view.tsx';
 import type { Workspace } from '../workspace/workspace.ts';
-import { RestoreDialog } from './restore-dialog.tsx';
 
 type PastValueProps = {
   readonly workspace: Workspace;
@@ -18,15 +17,14 @@ type PastValueProps = {
   /** All versions with which it can be compared, newest first. */
   readonly versions: readonly PastVersion[];
   readonly current: Entry | null;
-  readonly onChange: () => void;
+  readonly onRestore: (value: Uint8Array) => void;
 };
 
 /** An earlier value, what is different from another version, and a way back to it. */
-export function PastValue({ workspace, name, shown, versions, current, onChange }: PastValueProps) {
+export function PastValue({ workspace, name, shown, versions, current, onRestore }: PastValueProps) {
   const { store } = workspace;
   const previous = shown.version === 1 ? undefined : versions[versions.indexOf(shown) + 1];
   const [comparedRevision, setComparedRevision] = useState(previous?.modRevision ?? 0);
-  const [isRestoring, setRestoring] = useState(false);
   const read = async (version: PastVersion | undefined): Promise<Uint8Array | null> =>
     version === undefined ? null : ((await store.read(name, version.readableRevision))?.value ?? null);
   const other = versions.find(({ modRevision }) => modRevision === comparedRevision);
@@ -40,7 +38,7 @@ export function PastValue({ workspace, name, shown, versions, current, onChange 
         <h3>Revision {shown.modRevision}</h3>
         {value !== null && <span class="muted">{formatBytes(value.length)}</span>}
         {value !== null && shown.modRevision !== current?.modRevision && may.writeKey(name) && (
-          <Button kind="primary" onClick={() => setRestoring(true)}>
+          <Button kind="primary" onClick={() => onRestore(value)}>
             Restore
           </Button>
         )}
@@ -70,16 +68,6 @@ export function PastValue({ workspace, name, shown, versions, current, onChange 
           label={`From revision ${comparedRevision} to ${shown.modRevision}`}
           before={compared}
           after={value}
-        />
-      )}
-      {isRestoring && value !== null && (
-        <RestoreDialog
-          workspace={workspace}
-          name={name}
-          value={value}
-          current={current}
-          onChange={onChange}
-          onClose={() => setRestoring(false)}
         />
       )}
     </section>

@@ -8,6 +8,7 @@ import { shownKey } from '../store/key.ts';
 import type { KeySearch, SearchOptions } from '../store/key-search.ts';
 import { addressOfView, goTo } from '../workspace/data-address.ts';
 import type { Workspace } from '../workspace/workspace.ts';
+import { submissions } from './search-form.tsx';
 
 type SearchViewProps = { readonly workspace: Workspace; readonly options: SearchOptions };
 
@@ -15,10 +16,11 @@ type SearchViewProps = { readonly workspace: Workspace; readonly options: Search
 export function SearchView({ workspace, options }: SearchViewProps) {
   const { prefix, text, inValues } = options;
   const search = useMemo(() => workspace.search(options), [workspace, prefix, text, inValues]);
+  const round = submissions.value + workspace.tree.refreshes;
   useEffect(() => {
-    if (search.state.revision === 0) void search.run();
+    void search.start(round);
     return () => search.stop();
-  }, [search]);
+  }, [search, round]);
   const { hits, status, error } = search.state;
   return (
     <>
@@ -48,7 +50,9 @@ export function SearchView({ workspace, options }: SearchViewProps) {
             <a href={addressOfView({ kind: 'key', key })}>{shownKey(key)}</a>
             {excerpt !== null && (
               <span class="excerpt">
-                <Marked excerpt={excerpt} text={text} />
+                {excerpt[0]}
+                <mark>{excerpt[1]}</mark>
+                {excerpt[2]}
               </span>
             )}
           </li>
@@ -77,18 +81,5 @@ function Progress({ search }: { readonly search: KeySearch }) {
         </>
       )}
     </div>
-  );
-}
-
-/** Marks the first place with the text. */
-function Marked({ excerpt, text }: { readonly excerpt: string; readonly text: string }) {
-  const place = excerpt.toLowerCase().indexOf(text.toLowerCase());
-  const end = place + text.length;
-  return (
-    <>
-      {excerpt.slice(0, place)}
-      <mark>{excerpt.slice(place, end)}</mark>
-      {excerpt.slice(end)}
-    </>
   );
 }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type Key, keyOfText } from './key.ts';
 import { includes } from './key-range.ts';
+import { Needle } from './key-search-needle.ts';
 import type { KeyStore } from './key-store.ts';
 import { KeySearch, type SearchOptions } from './key-search.ts';
 
@@ -49,7 +50,7 @@ describe('a search', () => {
     await searched.run();
     assert.equal(searched.state.error, null);
     assert.equal(searched.state.status, 'done');
-    return searched.state.hits.map(({ key, excerpt }) => excerpt ?? key);
+    return searched.state.hits.map(({ key, excerpt }) => excerpt?.join('') ?? key);
   };
 
   test('finds names that begin with the text first, then others, then values', async () => {
@@ -59,6 +60,21 @@ describe('a search', () => {
     assert.deepEqual(await found(search(store, { text: 'ada' })), []);
     assert.deepEqual(await found(search(store, { text: 'Übers' })), [keyOfText('Übersicht')]);
     assert.deepEqual(await found(search(store, { text: 's', prefix: 'jobs/' })), ['jobs/scan']);
+  });
+
+  test('finds a name with its prefix in any case', async () => {
+    assert.deepEqual(await found(search(store, { text: 'JOBS/S', prefix: 'jobs/' })), ['jobs/scan']);
+  });
+
+  test('keeps its hits within a round, and reads again in the next, also while it runs', async () => {
+    const counted = new Streamed({ a: '', ba: '' });
+    const searched = search(counted, { text: 'a' });
+    await searched.start(1);
+    await searched.start(1);
+    assert.equal(counted.parts, 2);
+    await Promise.all([searched.start(2), searched.start(3)]);
+    const { status, hits } = searched.state;
+    assert.deepEqual([counted.parts, status, hits.length, searched.state.searched], [4, 'done', 2, 2]);
   });
 
   test('says how much it has searched, stops after many hits, and goes on when told to', async () => {
@@ -82,4 +98,24 @@ describe('a search', () => {
     assert.deepEqual([searched.state.status, searched.state.error], ['stopped', null]);
     assert.deepEqual(await found(searched), []);
   });
+});
+
+test('a needle ignores the case of all letters, and reads escapes', () => {
+  const cases: readonly (readonly [typed: string, bytes: Key, marked: string | undefined])[] = [
+    ['übers', keyOfText('Übersicht'), 'Übers'],
+    ['ПРИВЕТ', keyOfText('İİ привет'), 'привет'],
+    ['οδοσ', keyOfText('ΟΔΟΣ'), 'ΟΔΟΣ'],
+    ['ΟΔΟΣ', keyOfText('οδος'), 'οδος'],
+    ['é', `\xff${keyOfText('É')}`, 'É'],
+    ['a\\x00b', 'A\0B', 'A\\x00B'],
+    ['a\\nb', 'a\nb', 'a\\nb'],
+    ['a\\\\b', 'a\\b', 'a\\\\b'],
+    ['C:\\new', 'c:\\new', 'c:\\new'],
+    ['C:\\Users', 'c:\\users', 'c:\\users'],
+    ['k\\xff.', 'K\xff.', 'K\\xff.'],
+    ['\\xc3', '\xe3', undefined],
+    ['a.c', 'abc', undefined],
+    ['[(-/', 'x[(-/', '[(-/'],
+  ];
+  for (const [typed, bytes, marked] of cases) assert.equal(new Needle(typed).find(bytes)?.[1], marked, typed);
 });

@@ -1,6 +1,7 @@
 import { signal } from '@preact/signals';
-import { bytesOfKey, type Key, keyOfText, typedKey } from './key.ts';
+import { type Key, typedKey } from './key.ts';
 import { prefixRange } from './key-range.ts';
+import { type Excerpt, Needle } from './key-search-needle.ts';
 import type { KeyStore, RawEntry } from './key-store.ts';
 
 export type SearchOptions = {
@@ -14,7 +15,7 @@ export type SearchOptions = {
 export type Hit = {
   readonly key: Key;
   /** The text around the place in the value. Null if the name has the text. */
-  readonly excerpt: string | null;
+  readonly excerpt: Excerpt | null;
 };
 
 export type SearchState = {
@@ -32,8 +33,6 @@ export type SearchState = {
 const hitsInRun = 200;
 /** Keys that begin with the text come first, but not more than these. */
 const firstHitsMax = 50;
-/** How often the page is drawn again, in milliseconds. */
-const progressMs = 100;
 
 const nothingYet: SearchState = {
   hits: [],
@@ -46,13 +45,16 @@ const nothingYet: SearchState = {
 
 /**
  * Looks for a text in keys and values. It reads them in parts as they were at one revision, so that it needs little memory
- * and misses nothing. The case of the letters A to Z does not matter.
+ * and misses nothing.
  */
 export class KeySearch {
   readonly options: SearchOptions;
   readonly #store: Pick<KeyStore, 'count' | 'stream'>;
   readonly #needle: Needle;
   readonly #state = signal(nothingYet);
+  /** How much of a name is skipped. A text that is only a part of the prefix would be found in every key. */
+  readonly #skipped: number;
+  #round: number | null = null;
   /** Where the search goes on. */
   #next: Key;
   #running: AbortController | null = null;
@@ -60,7 +62,8 @@ export class KeySearch {
   constructor(store: Pick<KeyStore, 'count' | 'stream'>, options: SearchOptions) {
     this.#store = store;
     this.options = options;
-    this.#needle = new Needle(options);
+    this.#needle = new Needle(options.text);
+    this.#skipped = typedKey(options.text).length < options.prefix.length ? options.prefix.length : 0;
     this.#next = options.prefix;
   }
 
@@ -69,8 +72,21 @@ export class KeySearch {
     return this.#state.value;
   }
 
+  /** Searches the keys as they are now, unless the hits are from this `round` already. */
+  async start(round: number): Promise<void> {
+    if (round === this.#round && this.state.revision !== 0) return;
+    this.stop();
+    this.#round = round;
+    this.#next = this.options.prefix;
+    this.#state.value = nothingYet;
+    await this.run();
+  }
+
   stop(): void {
-    this.#running?.abort();
+    if (this.#running === null) return;
+    this.#running.abort();
+    this.#running = null;
+    this.#change({ status: 'stopped' });
   }
 
   /** Searches until it is stopped, or has many hits, or everything was searched. */
@@ -82,9 +98,12 @@ export class KeySearch {
     try {
       if (this.state.revision === 0) await this.#begin(signal);
       const isDone = await this.#goOn(signal);
+      signal.throwIfAborted();
       this.#change({ status: isDone ? 'done' : 'stopped' });
     } catch (error) {
-      this.#change({ status: 'stopped', error: signal.aborted ? null : (error as Error) });
+      // Another run may own the state by now.
+      if (signal.aborted) return;
+      this.#change({ status: 'stopped', error: error as Error });
     }
     this.#running = null;
   }
@@ -100,6 +119,7 @@ export class KeySearch {
       hits.push(...part.map(({ key }) => ({ key: atob(key), excerpt: null })));
       if (hits.length >= firstHitsMax) break;
     }
+    signal.throwIfAborted();
     this.#change({ total: count, revision, hits: hits.slice(0, firstHitsMax) });
   }
 
@@ -112,61 +132,29 @@ export class KeySearch {
     const found: Hit[] = [];
     const hitsMax = this.state.hits.length + hitsInRun;
     let { searched } = this.state;
-    let shownMs = performance.now();
     for await (const part of this.#store.stream(range, { revision, keysOnly: !inValues }, signal)) {
+      signal.throwIfAborted();
       for (const entry of part) {
-        const hit = this.#needle.find(entry);
+        const hit = this.#hitOf(entry);
         if (hit !== null && !known.has(hit.key)) found.push(hit);
       }
       searched += part.length;
       const last = part.at(-1);
       if (last !== undefined) this.#next = `${atob(last.key)}\0`;
-      const isEnough = this.state.hits.length + found.length >= hitsMax;
-      if (isEnough || found.length > 0 || performance.now() - shownMs > progressMs) {
-        this.#change({ searched, hits: [...this.state.hits, ...found.splice(0)] });
-        shownMs = performance.now();
-      }
-      if (isEnough) return false;
+      this.#change({ searched, ...(found.length > 0 && { hits: [...this.state.hits, ...found.splice(0)] }) });
+      if (this.state.hits.length >= hitsMax) return false;
     }
-    this.#change({ searched });
     return true;
+  }
+
+  #hitOf({ key, value }: RawEntry): Hit | null {
+    const name = atob(key);
+    if (this.#needle.find(name.slice(this.#skipped)) !== null) return { key: name, excerpt: null };
+    const excerpt = value === undefined ? null : this.#needle.find(atob(value));
+    return excerpt === null ? null : { key: name, excerpt };
   }
 
   #change(changed: Partial<SearchState>): void {
     this.#state.value = { ...this.#state.value, ...changed };
   }
 }
-
-/** The text that is searched. */
-class Needle {
-  readonly #text: string;
-  readonly #bytes: string;
-  /** What all searched keys begin with is no hit. */
-  readonly #prefixLength: number;
-
-  constructor({ text, prefix }: SearchOptions) {
-    this.#prefixLength = prefix.length;
-    this.#text = text.toLowerCase();
-    this.#bytes = keyOfText(text).toLowerCase();
-  }
-
-  find({ key, value }: RawEntry): Hit | null {
-    const name = atob(key);
-    if (this.#excerptOf(name.slice(this.#prefixLength)) !== null) return { key: name, excerpt: null };
-    const excerpt = value === undefined ? null : this.#excerptOf(atob(value));
-    return excerpt === null ? null : { key: name, excerpt };
-  }
-
-  /** Most bytes are not decoded: that would take most of the time. */
-  #excerptOf(bytes: string): string | null {
-    const place = bytes.toLowerCase().indexOf(this.#bytes);
-    if (place === -1) return null;
-    const around = bytes.slice(Math.max(0, place - 40), place + this.#bytes.length + 80);
-    const text = decoder.decode(bytesOfKey(around));
-    // Different characters may have bytes that only seem to differ in their case.
-    return text.toLowerCase().includes(this.#text) ? text : null;
-  }
-}
-
-/** It also takes bytes that are not text, and pieces of characters. */
-const decoder = new TextDecoder();

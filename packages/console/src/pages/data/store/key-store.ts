@@ -1,4 +1,4 @@
-import { readFittingPage } from '@quorate/protocol/internal/pages';
+import { readFittingPage } from '@quorate/protocol/pages';
 import type { Api } from '../../../api/api.ts';
 import { isAnswerTooLarge } from '../../../api/api-error.ts';
 import { bytesOf, numberOf } from '../../../api/json-values.ts';
@@ -134,6 +134,13 @@ export class KeyStore {
     const order = { limit: 1, keys_only: true, sort_order: 'ASCEND', sort_target: 'CREATE' } as const;
     const { kvs = [] } = await this.#api.call(range, { ...wireRange(keys), ...order }, signal);
     return kvs[0] === undefined ? null : atob(kvs[0].key);
+  }
+
+  /** The first keys of the range that were changed or created after a revision. */
+  async changedSince(keys: KeyRange, revision: number, limit: number): Promise<readonly Key[]> {
+    const request = { ...wireRange(keys), min_mod_revision: revision + 1, keys_only: true, limit };
+    const { kvs = [] } = await this.#api.call(range, request);
+    return kvs.map(({ key }) => atob(key));
   }
 
   /** The number of keys, and the revision for which it holds. */

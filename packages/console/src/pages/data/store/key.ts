@@ -1,4 +1,4 @@
-import { printable } from '@quorate/protocol/printable';
+import { printable } from '@quorate/text/printable';
 
 /**
  * A key as a string with one character for each byte. Such strings sort like the bytes, and `btoa` makes base64 of them.

@@ -19,7 +19,7 @@ import { WriteKeys } from './write-keys.tsx';
 const copyMaxBytes = 100 * 1024 ** 2;
 
 /** Copies all keys with a prefix, as they were at one revision, to another prefix. */
-export function CopyDialog({ workspace, prefix, onClose }: PrefixDialogProps) {
+export function CopyDialog({ workspace, prefix, onClose, onDone }: PrefixDialogProps) {
   const range = prefixRange(prefix);
   const preview = useExtent(workspace.store, range);
   const [target, setTarget] = useState(shownKey(prefix));
@@ -74,6 +74,7 @@ export function CopyDialog({ workspace, prefix, onClose }: PrefixDialogProps) {
             action="Copy"
             command={copyCommand(prefix, copied.to)}
             onClose={close}
+            onDone={(keys) => onDone(`Copied ${keys}.`)}
           />
         </>
       )}

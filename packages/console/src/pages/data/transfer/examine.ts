@@ -1,4 +1,4 @@
-import { readFittingPage } from '@quorate/protocol/internal/pages';
+import { readFittingPage } from '@quorate/protocol/pages';
 import type { Api } from '../../../api/api.ts';
 import { isAnswerTooLarge } from '../../../api/api-error.ts';
 import { method } from '../../../api/method.ts';

@@ -1,6 +1,6 @@
-import { decodeTextFile } from '@quorate/protocol/internal';
-import { type LineExpiry, parseExpiryFields, toExpiryFields } from '@quorate/protocol/internal/transfer';
-import { decodeStrictly } from '@quorate/protocol/printable';
+import { decodeTextFile } from '@quorate/text';
+import { type LineExpiry, parseExpiryFields, toExpiryFields } from '@quorate/text/transfer';
+import { decodeStrictly } from '@quorate/text/printable';
 import { bytesOf } from '../../../api/json-values.ts';
 import { bytesOfKey, type Key, keyOfBytes, keyOfText, shownKey } from '../store/key.ts';
 import type { RawEntry } from '../store/key-store.ts';
@@ -38,9 +38,8 @@ export type ImportedFile = {
  * Reads exported lines, and the JSON that `quorate`, `etcdctl` and the gateway print for keys. Throws an error that names
  * the line and what is wrong there.
  */
-export function readImport(bytes: Uint8Array): ImportedFile {
-  const { text, problem } = decodeTextFile(bytes);
-  if (problem !== null) throw new Error(`the file ${problem}`);
+export function readImport(bytes: Uint8Array, name = 'the file'): ImportedFile {
+  const text = decodeTextFile(bytes, { refuse: (problem) => new Error(`${name} ${problem}`) });
   const documents = [...jsonDocuments(text)];
   const found = documents.flatMap(({ value, line }) => [...foundEntries(value, `line ${line}`)]);
   const wanted = new Map<Key, Wanted>();

@@ -4,16 +4,16 @@ import { Dialog } from '../../../components/dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { counted, formatBytes } from '../../../components/units.ts';
 import { importCommand } from '../commands/commands.ts';
-import type { Workspace } from '../workspace/workspace.ts';
 import { type ImportedFile, readImport, unknownLease } from './export-format.ts';
 import { LeasedChoice } from './leased-choice.tsx';
+import type { PrefixDialogProps } from './preview.tsx';
 import { WriteKeys } from './write-keys.tsx';
 
 /** The browser has all of it in memory. */
 const fileMaxBytes = 100 * 1024 ** 2;
 
 /** Writes the keys of an exported file. */
-export function ImportDialog({ workspace, onClose }: { workspace: Workspace; onClose: () => void }) {
+export function ImportDialog({ workspace, onClose, onDone }: PrefixDialogProps) {
   const [chosen, setChosen] = useState<(ImportedFile & { name: string }) | null>(null);
   const [error, setError] = useState<Error | null>(null);
   const [includesLeased, setIncludesLeased] = useState(false);
@@ -23,15 +23,16 @@ export function ImportDialog({ workspace, onClose }: { workspace: Workspace; onC
   );
   const leased = (chosen?.wanted.length ?? 0) - unleased.length;
   const choose = async (file: File | undefined): Promise<void> => {
+    // What was planned for the earlier file must not outlive it.
+    setChosen(null);
     if (file === undefined) return;
     try {
       if (file.size > fileMaxBytes) {
         throw new Error(`the file is larger than ${formatBytes(fileMaxBytes)}: split it, or use the command`);
       }
-      setChosen({ name: file.name, ...readImport(new Uint8Array(await file.arrayBuffer())) });
+      setChosen({ name: file.name, ...readImport(new Uint8Array(await file.arrayBuffer()), file.name) });
       setError(null);
     } catch (failure) {
-      setChosen(null);
       setError(failure as Error);
     }
   };
@@ -66,12 +67,13 @@ export function ImportDialog({ workspace, onClose }: { workspace: Workspace; onC
         </div>
       ) : (
         <WriteKeys
-          key={`${chosen.name} ${chosen.wanted.length} ${includesLeased}`}
+          key={includesLeased ? chosen.wanted : unleased}
           workspace={workspace}
           wanted={includesLeased ? chosen.wanted : unleased}
           action="Import"
           command={chosen.isExport ? importCommand(chosen.name) : null}
           onClose={onClose}
+          onDone={(keys) => onDone(`Imported ${keys}.`)}
         />
       )}
     </Dialog>

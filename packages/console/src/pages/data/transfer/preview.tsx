@@ -11,6 +11,8 @@ export type PrefixDialogProps = {
   readonly workspace: Workspace;
   readonly prefix: Key;
   readonly onClose: () => void;
+  /** Called with a sentence about what was done, before the dialog closes. */
+  readonly onDone: (message: string) => void;
 };
 
 /** What a range has at one revision. */
@@ -25,13 +27,19 @@ export type Extent = {
 
 /** More is not measured: it would have to come through the network. */
 const measuredMaxBytes = 16 * 1024 ** 2;
-const firstMax = 5;
+export const firstMax = 5;
 
-/** Counts the keys of a range at once, and then measures them. Null until the keys are counted. */
-export function useExtent(store: KeyStore, range: KeyRange): { extent: Extent | null; error: Error | null } {
+/** Counts the keys of a range at once, and then measures them. Null until the keys are counted. A new `round` does it again. */
+export function useExtent(
+  store: KeyStore,
+  range: KeyRange,
+  round = 0,
+): { extent: Extent | null; error: Error | null } {
   const [extent, setExtent] = useState<Extent | null>(null);
   const [error, setError] = useState<Error | null>(null);
   useEffect(() => {
+    setExtent(null);
+    setError(null);
     const controller = new AbortController();
     const measure = async (signal: AbortSignal): Promise<void> => {
       const total = await store.count(range, signal);
@@ -51,7 +59,7 @@ export function useExtent(store: KeyStore, range: KeyRange): { extent: Extent | 
       if (!controller.signal.aborted) setError(failure as Error);
     });
     return () => controller.abort();
-  }, []);
+  }, [round]);
   return { extent, error };
 }
 
@@ -73,14 +81,35 @@ export function Preview({ extent, error }: ReturnType<typeof useExtent>) {
         {first.length > 0 && `, ${size}`} at revision {revision}
         {count > 0 && ':'}
       </p>
-      <ul class="first-keys">
-        {first.map((key) => (
-          <li key={key}>{shownKey(key)}</li>
-        ))}
-        {first.length > 0 && count > first.length && (
-          <li class="muted">and {formatCount(count - first.length)} more</li>
-        )}
-      </ul>
+      <KeyNames keys={first} count={count} />
     </div>
   );
+}
+
+const namedMax = 1_000;
+
+/** Names keys, which are the first of `count`. */
+export function KeyNames({
+  keys,
+  count = keys.length,
+}: {
+  readonly keys: readonly Key[];
+  readonly count?: number;
+}) {
+  const named = keys.slice(0, namedMax);
+  return (
+    <ul class="first-keys">
+      {named.map((key) => (
+        <li key={key}>{shownKey(key)}</li>
+      ))}
+      {named.length > 0 && count > named.length && (
+        <li class="muted">and {formatCount(count - named.length)} more</li>
+      )}
+    </ul>
+  );
+}
+
+/** Names some keys in a sentence. */
+export function someKeys(keys: readonly Key[]): string {
+  return keys.slice(0, firstMax).map(shownKey).join(', ') + (keys.length > firstMax ? ' and more' : '');
 }

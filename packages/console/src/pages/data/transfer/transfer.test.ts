@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { savedForms } from '@quorate/protocol/testing';
+import { savedForms } from '@quorate/text/testing';
 import { bytesOfKey, type Key } from '../store/key.ts';
 import type { Entry } from '../store/key-store.ts';
 import { exportedLine, parseExport, readImport, type Wanted } from './export-format.ts';
@@ -85,7 +85,7 @@ describe('an import', () => {
     assert.ok(read(lines).isExport);
     assert.throws(
       () => readImport(Buffer.from('{"key":"ä","value":""}', 'latin1')),
-      /not valid UTF-8 in line 1/,
+      /the file has bytes that are not UTF-8/,
     );
   });
 

@@ -1,22 +1,29 @@
-import {
-  type WallClockLease,
-  leasesToCompare,
-  readWallClockLeases,
-} from '@quorate/protocol/internal/transfer';
+import { type WallClockLease, leasesToCompare, readWallClockLeases } from '@quorate/text/transfer';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { Button } from '../../../components/button.tsx';
 import { CommandBlock } from '../../../components/command-block.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { counted } from '../../../components/units.ts';
+import { useAttempts } from '../../../components/use-attempts.ts';
 import { type Key, shownKey } from '../store/key.ts';
 import type { Entry } from '../store/key-store.ts';
 import { commit } from '../store/transaction.ts';
+import { ForceChoice } from '../workspace/force-choice.tsx';
 import type { Workspace } from '../workspace/workspace.ts';
 import { ClusterClock } from './cluster-clock.ts';
 import { readExisting } from './examine.ts';
 import { leaseSourceOf } from './expiry-reading.ts';
 import type { Wanted } from './export-format.ts';
-import { changesOf, existingKeysOf, planWrites, type WritePlan } from './write-plan.ts';
+import { KeyNames, someKeys } from './preview.tsx';
+import {
+  changedKeysOf,
+  changesOf,
+  conditionsOf,
+  existingKeysOf,
+  planWrites,
+  type Step,
+  type WritePlan,
+} from './write-plan.ts';
 
 type WriteKeysProps = {
   readonly workspace: Workspace;
@@ -26,6 +33,8 @@ type WriteKeysProps = {
   /** Null: no command does the same. */
   readonly command: string | null;
   readonly onClose: () => void;
+  /** Called when all is written, with words such as "2 keys: a, b". */
+  readonly onDone: (keys: string) => void;
 };
 
 /** Those of the wanted keys that exist, their leases, and the cluster's time when they were read. */
@@ -36,24 +45,53 @@ type Existing = {
 };
 
 /** Shows what writing many keys would change, and writes them. The last part of a dialog. */
-export function WriteKeys({ workspace, wanted, action, command, onClose }: WriteKeysProps) {
-  const [existing, setExisting] = useState<Existing | null>(null);
+export function WriteKeys(props: WriteKeysProps) {
+  const { action, command, onClose } = props;
+  const { existing, changed, comparing, examine, ...writing } = useWriting(props);
+  const { plan, overwrites, setOverwrites, isForced, setForced, done, written, error, write, stop } = writing;
+  const steps = plan?.steps.length ?? 0;
+  return (
+    <>
+      {plan === null ? (
+        comparing.error === null && <p role="status">Comparing with the keys that exist…</p>
+      ) : (
+        <Plan plan={plan} overwrites={overwrites} onOverwrite={setOverwrites} />
+      )}
+      {changed !== null && changed.length > 0 && <p>Changed meanwhile: {someKeys(changed)}</p>}
+      {changed !== null && overwrites && <ForceChoice isForced={isForced} onChange={setForced} />}
+      {written.size > 0 && <p>Written so far: {counted(written.size, 'key')}</p>}
+      {command !== null && <CommandBlock command={command} />}
+      <Notice title="It is not complete" error={error} />
+      <Notice title="Cannot compare with the keys that exist" error={comparing.error} />
+      {done !== null && steps > 1 && <progress aria-label="Written" max={steps} value={done} />}
+      <div class="actions">
+        {done === null ? (
+          <Button onClick={onClose}>{error === null && written.size === 0 ? 'Cancel' : 'Close'}</Button>
+        ) : (
+          <Button onClick={stop}>Stop</Button>
+        )}
+        {comparing.error !== null && <Button onClick={() => void examine()}>Compare again</Button>}
+        <Button
+          kind={overwrites ? 'danger' : 'primary'}
+          disabled={plan === null || steps === 0 || done !== null}
+          onClick={() => plan !== null && existing !== null && void write(plan, existing)}
+        >
+          {action} {counted(plan?.written.length ?? 0, 'key')}
+        </Button>
+      </div>
+    </>
+  );
+}
+
+function useWriting({ workspace, wanted, onClose, onDone }: WriteKeysProps) {
+  const comparison = useComparison(workspace, wanted);
+  const { existing, running, examine } = comparison;
   const [overwrites, setOverwrites] = useState(false);
   const [done, setDone] = useState<number | null>(null);
   const [error, setError] = useState<Error | null>(null);
-  const running = useRef(new AbortController());
-  const examine = async (): Promise<void> => {
-    const { signal } = running.current;
-    try {
-      setExisting(await readWithLeases(workspace, wanted, signal));
-    } catch (failure) {
-      if (!signal.aborted) setError(failure as Error);
-    }
-  };
-  useEffect(() => {
-    void examine();
-    return () => running.current.abort();
-  }, []);
+  const [isForced, setForced] = useState(false);
+  const [written] = useState(() => new Set<Key>());
+  const isStopped = useRef(false);
   const plan = useMemo(
     () => existing && planWrites(wanted, existing.entries, overwrites, existing.dateMs, existing.leases),
     [existing, overwrites],
@@ -61,49 +99,75 @@ export function WriteKeys({ workspace, wanted, action, command, onClose }: Write
   const write = async ({ steps }: WritePlan, { dateMs }: Existing): Promise<void> => {
     // The wall-clock time is read again, because the dialog may have been open for long.
     const clock = clockFor(workspace, wanted, running.current.signal);
+    let conflicting: Step | undefined;
+    isStopped.current = false;
     setError(null);
     try {
       for (const [number, step] of steps.entries()) {
         setDone(number);
         const changes = changesOf(step, dateMs, Math.max(0, (await clock.dateMs()) - dateMs));
-        if (running.current.signal.aborted) return;
-        if ((await commit(workspace.api, step.conditions, changes)) === null) {
+        if (running.current.signal.aborted) {
+          // The dialog was closed, so only the page can tell that a part is written.
+          if (written.size > 0) onDone(`only ${counted(written.size, 'key')}, because you closed the dialog`);
+          return;
+        }
+        if (isStopped.current) throw new Error('you have stopped it');
+        if ((await commit(workspace.api, conditionsOf(step, isForced), changes)) === null) {
+          conflicting = step;
           throw new Error(
             'somebody has changed one of these keys meanwhile. Look at the new numbers and go on',
           );
         }
+        for (const change of changes) if (change.kind !== 'delete') written.add(change.key);
       }
+      onDone(counted(written.size, 'key') + (written.size === 0 ? '' : `: ${someKeys([...written])}`));
       onClose();
     } catch (failure) {
       setError(failure as Error);
       setDone(null);
-      await examine();
+      await examine(conflicting);
+    } finally {
+      void workspace.tree.refresh();
     }
-    void workspace.tree.refresh();
   };
-  const steps = plan?.steps.length ?? 0;
-  return (
-    <>
-      {plan === null ? (
-        error === null && <p role="status">Comparing with the keys that exist…</p>
-      ) : (
-        <Plan plan={plan} overwrites={overwrites} onOverwrite={setOverwrites} />
-      )}
-      {command !== null && <CommandBlock command={command} />}
-      <Notice title="It is not complete" error={error} />
-      {done !== null && steps > 1 && <progress aria-label="Written" max={steps} value={done} />}
-      <div class="actions">
-        <Button onClick={onClose}>{done === null ? 'Cancel' : 'Stop'}</Button>
-        <Button
-          kind={overwrites ? 'danger' : 'primary'}
-          disabled={plan === null || steps === 0 || done !== null}
-          onClick={() => plan !== null && existing !== null && void write(plan, existing)}
-        >
-          {action} {counted(plan?.steps.reduce((sum, { changes }) => sum + changes.length, 0) ?? 0, 'key')}
-        </Button>
-      </div>
-    </>
-  );
+  const stop = (): void => {
+    isStopped.current = true;
+  };
+  return {
+    ...comparison,
+    plan,
+    overwrites,
+    setOverwrites,
+    isForced,
+    setForced,
+    done,
+    written,
+    error,
+    write,
+    stop,
+  };
+}
+
+function useComparison(workspace: Workspace, wanted: readonly Wanted[]) {
+  const [existing, setExisting] = useState<Existing | null>(null);
+  /** The keys that others changed during the latest attempt that met a conflict. */
+  const [changed, setChanged] = useState<readonly Key[] | null>(null);
+  const running = useRef(new AbortController());
+  const comparing = useAttempts();
+  const examine = async (conflicting?: Step): Promise<void> => {
+    const { signal } = running.current;
+    setExisting(null);
+    await comparing.attempt(async () => {
+      const now = await readWithLeases(workspace, wanted, signal);
+      setExisting(now);
+      if (conflicting !== undefined) setChanged(changedKeysOf(conflicting, now.entries));
+    }, signal);
+  };
+  useEffect(() => {
+    void examine();
+    return () => running.current.abort();
+  }, []);
+  return { existing, changed, comparing, running, examine };
 }
 
 async function readWithLeases(
@@ -135,7 +199,7 @@ type PlanProps = {
 };
 
 function Plan({ plan, overwrites, onOverwrite }: PlanProps) {
-  const { created, differing, same, held, expired, steps } = plan;
+  const { created, differing, same, held, expired, written, steps } = plan;
   return (
     <>
       <ul class="plan">
@@ -158,7 +222,8 @@ function Plan({ plan, overwrites, onOverwrite }: PlanProps) {
           </li>
         )}
       </ul>
-      {steps.length === 0 && <p>There is nothing to write.</p>}
+      <p>{steps.length === 0 ? 'There is nothing to write.' : 'These keys are written:'}</p>
+      <KeyNames keys={written} />
       {steps.length === 1 && <p>All is written in one step, so that nobody sees a part of it.</p>}
       {steps.length > 1 && (
         <p>

@@ -1,12 +1,8 @@
-import {
-  compareExisting,
-  type WallClockLease,
-  type ExistingKey,
-  secondsLeft,
-} from '@quorate/protocol/internal/transfer';
+import { compareExisting, type WallClockLease, type ExistingKey, secondsLeft } from '@quorate/text/transfer';
 import type { Key } from '../store/key.ts';
 import type { Entry } from '../store/key-store.ts';
 import type { Change, Condition } from '../store/transaction.ts';
+import { isEqual } from '../value/value-format.ts';
 import { unknownLease, type Wanted } from './export-format.ts';
 
 /** The default of `--max-txn-ops`. */
@@ -15,7 +11,9 @@ export const stepMaxKeys = 128;
 const stepMaxBytes = 1_000_000;
 
 /** Changes that are made together, if nobody has changed one of their keys meanwhile. */
-export type Step = { readonly conditions: readonly Condition[]; readonly changes: readonly PlannedChange[] };
+export type Step = { readonly conditions: readonly Unchanged[]; readonly changes: readonly PlannedChange[] };
+
+type Unchanged = Extract<Condition, { kind: 'unchanged' }>;
 
 /** The TTL of an expiring key is known only when it is written. */
 type PlannedChange = Change | ({ readonly kind: 'expiring' } & Required<Wanted>);
@@ -31,6 +29,8 @@ export type WritePlan = {
   readonly held: number;
   /** Keys whose time has passed. They are left out. */
   readonly expired: number;
+  /** The keys that the steps write. */
+  readonly written: readonly Key[];
   readonly steps: readonly Step[];
 };
 
@@ -62,6 +62,7 @@ export function planWrites(
     same: wanted.length - created.length - differing.length - held,
     held,
     expired: all.length - wanted.length,
+    written: written.map(({ key }) => key),
     steps: stepsOf(written, current),
   };
 }
@@ -89,8 +90,20 @@ export function changesOf({ changes }: Step, dateMs: number, elapsedMs: number):
   });
 }
 
+/** A forced step overwrites its keys whatever they have by then, but no key that the plan called new. */
+export function conditionsOf({ conditions }: Step, isForced: boolean): readonly Condition[] {
+  return conditions.filter(({ modRevision }) => !isForced || modRevision === 0);
+}
+
+/** The keys of a step that are no longer as they were when it was planned. */
+export function changedKeysOf({ conditions }: Step, current: ReadonlyMap<Key, Entry>): readonly Key[] {
+  return conditions
+    .filter(({ key, modRevision }) => modRevision !== (current.get(key)?.modRevision ?? 0))
+    .map(({ key }) => key);
+}
+
 function stepsOf(written: readonly Wanted[], current: ReadonlyMap<Key, Entry>): readonly Step[] {
-  const steps: { conditions: Condition[]; changes: PlannedChange[] }[] = [];
+  const steps: { conditions: Unchanged[]; changes: PlannedChange[] }[] = [];
   let bytes = 0;
   for (const { key, value, expiry } of written) {
     let step = steps.at(-1);
@@ -105,8 +118,4 @@ function stepsOf(written: readonly Wanted[], current: ReadonlyMap<Key, Entry>): 
     else step.changes.push({ kind: 'put', key, value, lease: null });
   }
   return steps;
-}
-
-function isEqual(one: Uint8Array, other: Uint8Array): boolean {
-  return one.length === other.length && one.every((byte, index) => byte === other[index]);
 }

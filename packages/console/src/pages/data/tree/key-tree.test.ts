@@ -110,6 +110,21 @@ describe('the tree of keys', () => {
     assert.deepEqual(lines(several), ['team/a/', 'k', 'm to p']);
   });
 
+  test('shows the keys of a new role after a refresh, and none of a lost one', async () => {
+    const ranges = [prefixRange('a/')];
+    const tree = treeOf(new ListedKeys(['a/1', 'b/1'], { start: 'a', end: null }), ranges);
+    await tree.start();
+    ranges.push(prefixRange('b/'));
+    await tree.refresh();
+    assert.deepEqual(lines(tree), ['a/', ' 1', 'b/']);
+    ranges.length = 0;
+    await tree.refresh();
+    assert.deepEqual(
+      tree.rows().map(({ kind }) => kind),
+      ['failed'],
+    );
+  });
+
   test('says why it shows nothing', async () => {
     const tree = treeOf(new ListedKeys([], prefixRange('a')));
     await tree.start();

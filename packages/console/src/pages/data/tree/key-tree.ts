@@ -56,6 +56,7 @@ export class KeyTree {
   readonly #roots = signal<readonly KeyRange[]>([allKeys]);
   /** The key or folder whose place must be visible, even if its folder has more entries than were read. */
   readonly #shown = signal<Key | null>(null);
+  readonly #refreshes = signal(0);
   #started: Promise<void> | null = null;
 
   /** `readableRanges` is called if the user may not read all keys. */
@@ -74,18 +75,27 @@ export class KeyTree {
     return this.#roots.value;
   }
 
+  /** Rises when the user asks for a refresh or changes a key. What was read before may be out of date then. */
+  get refreshes(): number {
+    return this.#refreshes.value;
+  }
+
   /** Reads the first level, if that has not happened yet. */
   async start(): Promise<void> {
     this.#started ??= this.#begin();
     await this.#started;
   }
 
+  /** Finds the roots, which change with the user's roles. */
   async #begin(): Promise<void> {
-    await this.#read(root, pageSize);
-    const { error } = this.#level(root);
+    await this.#reread(root);
+    const { error, isLoading } = this.#level(root);
+    if (error === null && !isLoading) this.#roots.value = [allKeys];
     if (!(error instanceof ApiError) || error.code !== permissionDenied) return;
     const ranges = await this.#readableRanges().catch(() => []);
-    if (ranges.length > 0) this.#roots.value = ranges;
+    // Without a range, the tree shows the refusal, and none of the keys that it had.
+    this.#set(root, { ...unread, error });
+    this.#roots.value = ranges.length > 0 ? ranges : [allKeys];
     const [only] = ranges;
     if (ranges.length === 1 && only !== undefined) await this.open(folderOf(only));
   }
@@ -130,11 +140,11 @@ export class KeyTree {
     });
   }
 
-  /** Reads all open folders again. */
+  /** Reads the roots and all open folders again. */
   async refresh(): Promise<void> {
-    for (const row of this.#foldersOnScreen()) {
-      await this.#read(row, Math.max(pageSize, this.#level(row).entries.length));
-    }
+    this.#refreshes.value += 1;
+    await this.#begin();
+    for (const row of this.rows()) if (row.kind === 'folder' && row.isOpen) await this.#reread(row.folder);
   }
 
   /** The visible lines in order. */
@@ -150,9 +160,8 @@ export class KeyTree {
     });
   }
 
-  *#foldersOnScreen(): Generator<Folder> {
-    if (this.#roots.value[0] === allKeys) yield root;
-    for (const row of this.rows()) if (row.kind === 'folder' && row.isOpen) yield row.folder;
+  async #reread(folder: Folder): Promise<void> {
+    await this.#read(folder, Math.max(pageSize, this.#level(folder).entries.length));
   }
 
   #rowsIn(folder: Folder, depth: number): readonly Row[] {

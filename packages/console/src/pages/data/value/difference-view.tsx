@@ -21,7 +21,7 @@ const linesMax = 2_000;
 export function DifferenceView({ label, before, after }: DifferenceViewProps) {
   const { of, lines } = useMemo(() => differenceOf(before, after), [before, after]);
   if (lines.every(({ kind }) => kind === 'same' || kind === 'skipped')) {
-    return <p class="muted">There is no difference.</p>;
+    return <p class="muted">{label}: the value is the same.</p>;
   }
   return (
     <figure class="difference">

@@ -1,4 +1,4 @@
-import { printable } from '@quorate/protocol/printable';
+import { printable } from '@quorate/text/printable';
 import type { Field } from './protobuf.ts';
 
 /** The fields of a protobuf message, and of the messages in it. */

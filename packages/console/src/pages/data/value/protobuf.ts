@@ -1,4 +1,4 @@
-import { decodeStrictly, isPlainText } from '@quorate/protocol/printable';
+import { decodeStrictly, isPlainText } from '@quorate/text/printable';
 
 /** A field as far as it can be read without a schema. */
 export type Field = {

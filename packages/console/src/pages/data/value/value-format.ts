@@ -1,4 +1,4 @@
-import { decodeStrictly } from '@quorate/protocol/printable';
+import { decodeStrictly } from '@quorate/text/printable';
 import { parseKubernetes, parseMessage } from './protobuf.ts';
 
 export const valueFormats = ['text', 'json', 'protobuf', 'hex'] as const;
@@ -28,23 +28,29 @@ export function formatsOf(value: Uint8Array): readonly ValueFormat[] {
   return isMessage ? ['protobuf', 'hex'] : ['hex'];
 }
 
-/** Indents an object or an array. Returns null if the text is neither. Numbers keep all of their digits. */
+const jsonToken = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g;
+/** The indentation of deeper JSON would be many times its size. */
+const depthMax = 100;
+
+/** Indents an object or an array, and changes nothing but the space between its tokens. Returns null if the text is neither. */
 export function formatJson(text: string): string | null {
-  if (!/^\s*[{[]/.test(text)) return null;
-  try {
-    // The parser alone would round numbers beyond 2^53.
-    const parsed: unknown = JSON.parse(
-      text,
-      (_key, value: unknown, context?: { readonly source?: string }) =>
-        typeof value === 'number' && context?.source !== undefined && 'rawJSON' in JSON
-          ? (JSON as unknown as { rawJSON(source: string): unknown }).rawJSON(context.source)
-          : value,
-    );
-    return JSON.stringify(parsed, null, 2);
-  } catch {
-    // It is some other text.
-    return null;
-  }
+  if (!/^\s*[{[]/.test(text) || jsonFault(text) !== null) return null;
+  let depth = 0;
+  const newLine = (step: number): string => {
+    depth += step;
+    return `\n${'  '.repeat(Math.min(depth, depthMax))}`;
+  };
+  return text.replaceAll(jsonToken, (token) => {
+    if (token === '{' || token === '[') return token + newLine(1);
+    if (token === '}' || token === ']') return newLine(-1) + token;
+    if (token === ',') return token + newLine(0);
+    if (token === ':') return ': ';
+    return token.startsWith('"') ? token : token.replaceAll(/\s/g, '');
+  });
+}
+
+export function isEqual(one: Uint8Array, other: Uint8Array): boolean {
+  return one.length === other.length && one.every((byte, index) => byte === other[index]);
 }
 
 /** Says what is wrong with a text that is meant to be JSON, or null. */

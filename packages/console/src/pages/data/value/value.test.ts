@@ -19,6 +19,15 @@ describe('the format of a value', () => {
     assert.deepEqual(formatsOf(Uint8Array.of(8, 1)), ['protobuf', 'hex']);
   });
 
+  test('indenting changes only the space between tokens', () => {
+    const text = String.raw`{"2":1.0,"1":[],"a":"\u0041\/ ,:{\"\\","a":{"__proto__":1e400}}`;
+    assert.equal(formatJson(text)?.replaceAll(/\n */g, '').replaceAll('": ', '":'), text);
+    const usual = { a: [1, { b: null }, [], {}], c: 'x y' };
+    assert.equal(formatJson(` ${JSON.stringify(usual, null, '\t')}\n`), JSON.stringify(usual, null, 2));
+    assert.equal(formatJson('{"a":}'), null);
+    assert.notEqual(formatJson(JSON.stringify(['"'.repeat(700_000)])), null);
+  });
+
   test('JSON keeps large numbers, and a fault is explained', () => {
     assert.equal(formatJson('{"id":12345678901234567890}'), '{\n  "id": 12345678901234567890\n}');
     assert.match(jsonFault('{"a": }') ?? '', /Unexpected/);

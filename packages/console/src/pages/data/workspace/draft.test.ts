@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { Entry } from '../store/key-store.ts';
-import { draftOf, formsOf, inForm, valueOf } from './draft.ts';
+import { draftOf, formsOf, inForm, isEdited, rebased, valueOf } from './draft.ts';
 
 const entry = (value: Uint8Array): Entry => ({
   key: 'k',
@@ -40,5 +40,41 @@ describe('a draft', () => {
     assert.throws(() => inForm({ ...hex, hex: 'ff' }, 'text'), /not text/);
     assert.throws(() => inForm({ ...hex, hex: 'f' }, 'text'), /one digit/);
     assert.throws(() => valueOf(inForm(hex, 'file')), /no file/);
+  });
+
+  test('keeps its bytes through all switches of the form', () => {
+    const forms = ['text', 'hex', 'file'] as const;
+    for (const base of [null, textEntry('x\r\ny'), textEntry('x\ny')]) {
+      for (const text of ['a\r\nb', 'a\nb', '\ufeffa', '']) {
+        const { value } = textEntry(text);
+        const hex = { ...draftOf(base), form: 'hex', hex: Buffer.from(value).toString('hex') } as const;
+        const file = { ...draftOf(base), form: 'file', file: { name: 'f', content: value } } as const;
+        for (const start of [hex, file])
+          for (const first of forms)
+            for (const second of forms)
+              assert.deepEqual(valueOf(inForm(inForm(inForm(start, first), second), 'hex')), value);
+      }
+    }
+  });
+
+  test('counts as edited only if its value or its end differs', () => {
+    const draft = draftOf(textEntry('a'));
+    assert.deepEqual([draft, inForm(draft, 'hex'), inForm(draft, 'file')].map(isEdited), [
+      false,
+      false,
+      false,
+    ]);
+    assert(isEdited(inForm({ ...draft, text: 'b' }, 'file')));
+    assert(isEdited({ ...draft, ending: 'time' }));
+    assert(isEdited({ ...draft, form: 'hex', hex: '6' }));
+  });
+
+  test('takes the lease of others unless the user has chosen an end', () => {
+    const plain = textEntry('a');
+    const leased = { ...plain, lease: '7' };
+    assert.equal(rebased(draftOf(plain), leased).ending, 'lease');
+    assert.equal(rebased(draftOf(leased), null).ending, 'never');
+    assert.equal(rebased({ ...draftOf(leased), ending: 'never' }, leased).ending, 'never');
+    assert.equal(rebased({ ...draftOf(plain), ending: 'time' }, leased).ending, 'time');
   });
 });

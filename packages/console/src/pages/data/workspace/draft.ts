@@ -1,6 +1,7 @@
 import type { Entry } from '../store/key-store.ts';
+import type { WantedEnd } from '../store/key-writer.ts';
 import { hexLines, parseHex } from '../value/hex.ts';
-import { textOf } from '../value/value-format.ts';
+import { isEqual, textOf } from '../value/value-format.ts';
 
 /** How the key is to end: not by itself, with the lease that it has, or after a time. */
 export type Ending = 'never' | 'lease' | 'time';
@@ -11,7 +12,11 @@ export type Draft = {
   readonly base: Entry | null;
   readonly form: 'text' | 'hex' | 'file';
   readonly text: string;
+  /** What the line ends of `text` stand for. */
+  readonly lineEnd: '\n' | '\r\n';
   readonly hex: string;
+  /** The value when the form was chosen. It comes back if the user chooses no file. */
+  readonly carried: Uint8Array;
   readonly file: { readonly name: string; readonly content: Uint8Array } | null;
   readonly ending: Ending;
   readonly ttlSeconds: number;
@@ -28,11 +33,21 @@ export function draftOf(base: Entry | null): Draft {
     base,
     form: text !== null ? 'text' : canBeHex ? 'hex' : 'file',
     text: text ?? '',
+    lineEnd: lineEndOf(value),
+    carried: value,
     hex: canBeHex ? hexLines(value) : '',
     file: null,
-    ending: base === null || base.lease === null ? 'never' : 'lease',
+    ending: endingOf(base),
     ttlSeconds: 3600,
   };
+}
+
+function endingOf(entry: Entry | null): Ending {
+  return entry === null || entry.lease === null ? 'never' : 'lease';
+}
+
+function lineEndOf(value: Uint8Array): Draft['lineEnd'] {
+  return value.includes(0x0d) ? '\r\n' : '\n';
 }
 
 /** Browsers make all line ends the same in a text that is edited. Returns null if that would change the value. */
@@ -55,21 +70,48 @@ export function formsOf({ base }: Draft): readonly Draft['form'][] {
 
 /** Takes what was typed so far into another form. Throws an error if that is not possible. */
 export function inForm(draft: Draft, form: Draft['form']): Draft {
-  if (form === 'file' || draft.form === 'file') return { ...draft, form };
-  const value = valueOf(draft);
-  if (form === 'hex') return { ...draft, form, hex: hexLines(value) };
-  const text = editableText(value);
-  if (text === null) throw new Error('these bytes are not text');
-  return { ...draft, form, text };
+  const carried = heldValue(draft);
+  const next = { ...draft, form, carried, file: null };
+  if (form === 'file') return next;
+  if (form === 'hex') {
+    if (carried.length > hexMaxBytes) throw new Error('the value is too large to be edited in hexadecimal');
+    return { ...next, hex: hexLines(carried) };
+  }
+  const text = editableText(carried);
+  if (text === null) throw new Error('these bytes are not text, or have several kinds of line ends');
+  return { ...next, text, lineEnd: lineEndOf(carried) };
+}
+
+function heldValue(draft: Draft): Uint8Array {
+  return draft.form === 'file' && draft.file === null ? draft.carried : valueOf(draft);
+}
+
+/** Whether the user would lose something with the draft. */
+export function isEdited(draft: Draft): boolean {
+  const { base, ending } = draft;
+  try {
+    return ending !== endingOf(base) || !isEqual(heldValue(draft), base?.value ?? new Uint8Array());
+  } catch {
+    // Only typing makes digits that cannot be read.
+    return true;
+  }
+}
+
+/** The draft as a change of another entry. Unless the user has chosen how the key ends, it ends as that one does. */
+export function rebased(draft: Draft, base: Entry | null): Draft {
+  const follows = draft.base !== null && draft.ending === endingOf(draft.base);
+  return { ...draft, base, ending: follows || draft.ending === 'lease' ? endingOf(base) : draft.ending };
+}
+
+export function endOf({ ending, ttlSeconds }: Draft): WantedEnd {
+  return ending === 'time' ? ttlSeconds : ending;
 }
 
 /** The bytes that were typed. Throws an error that says what is wrong. */
-export function valueOf({ base, form, text, hex, file }: Draft): Uint8Array {
+export function valueOf({ form, text, lineEnd, hex, file }: Draft): Uint8Array {
   switch (form) {
-    case 'text': {
-      const hasReturns = base !== null && textOf(base.value)?.includes('\r\n') === true;
-      return new TextEncoder().encode(hasReturns ? text.replaceAll('\n', '\r\n') : text);
-    }
+    case 'text':
+      return new TextEncoder().encode(text.replaceAll('\n', lineEnd));
     case 'hex':
       return parseHex(hex);
     case 'file':

@@ -4,15 +4,12 @@ import { KeySearch, type SearchOptions } from '../store/key-search.ts';
 import { KeyStore } from '../store/key-store.ts';
 import { readableRanges } from '../store/own-ranges.ts';
 import { KeyTree } from '../tree/key-tree.ts';
-import type { Draft } from './draft.ts';
 
 /** What the parts of the data page share. */
 export class Workspace {
   readonly api: Api;
   readonly store: KeyStore;
   readonly tree: KeyTree;
-  /** What was typed and not saved, by key. It is there again when the user comes back to the key. */
-  readonly drafts = new Map<Key, Draft>();
 
   #lastSearch: KeySearch | null = null;
 

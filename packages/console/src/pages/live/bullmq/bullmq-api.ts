@@ -41,8 +41,14 @@ export type Summary = JobQueue & {
   readonly head?: { readonly version: string; readonly createdMs: number };
 };
 
-/** Time and reason are null if the job's status is damaged. */
-export type Failure = { readonly id: string; readonly timeMs: number | null; readonly reason: string | null };
+/** Name, time and reason are null if their key is damaged. `version` identifies the index entry. */
+export type Failure = {
+  readonly id: string;
+  readonly version: string;
+  readonly name: string | null;
+  readonly timeMs: number | null;
+  readonly reason: string | null;
+};
 
 type Range = { readonly kvs?: readonly RawEntry[]; readonly count?: string; readonly more?: boolean };
 type Fields = Readonly<Record<string, unknown>>;
@@ -158,8 +164,13 @@ function problemOfMeta(meta: Fields | null): string | null {
     : null;
 }
 
-/** The latest failures of a queue, newest first. */
-export async function readFailures(api: Api, { folder }: JobQueue, signal: AbortSignal) {
+/** The latest failures of a queue, newest first. Reads only those that are not among the `earlier`, because a job's data may be large. */
+export async function readFailures(
+  api: Api,
+  { folder }: JobQueue,
+  earlier: readonly Failure[],
+  signal: AbortSignal,
+) {
   const latest = { limit: failuresMax, keys_only: true, sort_order: 'DESCEND' };
   const { ranges, revision } = await readRanges(
     api,
@@ -167,16 +178,33 @@ export async function readFailures(api: Api, { folder }: JobQueue, signal: Abort
     signal,
   );
   const read = async (key: Key) => (await new KeyStore(api).read(folder + key, revision, signal))?.value;
-  return mapConcurrently(ranges[0]?.kvs ?? [], async ({ key }): Promise<Failure> => {
+  return mapConcurrently(ranges[0]?.kvs ?? [], async ({ key, mod_revision }): Promise<Failure> => {
+    const version = `${key} ${mod_revision}`;
+    const known = earlier.find((each) => each.version === version);
+    if (known !== undefined) return known;
     const keys = keysOfJob(atob(key));
+    const job = parse(await read(keys.job));
     // Until its first change, a job has its status in its own key.
     const changed = await read(keys.status);
-    const status =
-      changed === undefined ? fieldsOf(parse(await read(keys.job))?.['initial']) : parse(changed);
-    const reason = status === null ? null : (status['failedReason'] ?? '');
-    const timeMs = timeOf(status?.['finishedOn']);
-    return { id: nameIn(atob(key)), timeMs, reason: typeof reason === 'string' ? reason : null };
+    const status = changed === undefined ? fieldsOf(job?.['initial']) : parse(changed);
+    const name = job?.['name'];
+    return {
+      id: nameIn(atob(key)),
+      version,
+      name: typeof name === 'string' ? name : null,
+      timeMs: timeOf(status?.['finishedOn']),
+      reason: status === null ? null : reasonOf(status),
+    };
   });
+}
+
+/** BullMQ's reason is the error's message. Without one, the stack trace tells the kind of error and where it was thrown. */
+function reasonOf({ failedReason, stacktrace }: Fields): string | null {
+  const reason = failedReason ?? '';
+  if (typeof reason !== 'string') return null;
+  if (reason.trim() !== '') return reason;
+  const trace: unknown = Array.isArray(stacktrace) ? stacktrace.at(-1) : null;
+  return `The error has no message.${typeof trace === 'string' ? ` The latest stack trace:\n${trace}` : ''}`;
 }
 
 function under(prefix: Key) {

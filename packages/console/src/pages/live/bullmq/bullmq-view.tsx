@@ -1,6 +1,8 @@
 import type { Api } from '../../../api/api.ts';
 import { may } from '../../../api/rights.ts';
 import { Button } from '../../../components/button.tsx';
+import { Name } from '../../../components/name.tsx';
+import { shownName } from '../../../components/shown-name.ts';
 import { Notice } from '../../../components/notice.tsx';
 import { submitted } from '../../../components/submitted.ts';
 import { type Column, Table } from '../../../components/table.tsx';
@@ -19,10 +21,12 @@ import {
   type Summary,
 } from './bullmq-api.ts';
 import { defaultQueuePrefix, states } from './layout.ts';
-import { addressOfQueues, queuePrefix, shownName, usePaced } from './use-queues.ts';
+import { addressOfQueues, queuePrefix, usePaced } from './use-queues.ts';
 
 const intervalMs = 5_000;
+/** A longer reason is folded, and only its beginning shows. */
 const reasonMaxLength = 500;
+const summaryLength = 200;
 
 type Reading = {
   readonly summaries: readonly Summary[];
@@ -72,7 +76,8 @@ function Queues({ api, prefix, chosen }: QueuesProps) {
     const named = chosen === null ? queues : queues.map((queue) => ({ ...queue, name: queue.qualifiedName }));
     const summaries = await readSummaries(api, named, earlier?.summaries ?? [], signal);
     const shown = chosen === null ? undefined : summaries[0];
-    const failures = shown?.counts === undefined ? null : await readFailures(api, shown, signal);
+    const failures =
+      shown?.counts === undefined ? null : await readFailures(api, shown, earlier?.failures ?? [], signal);
     return { summaries, isComplete, failures };
   };
   const { value, error } = usePaced(read, intervalMs, []);
@@ -86,7 +91,7 @@ function Queues({ api, prefix, chosen }: QueuesProps) {
       {value !== null && (
         <Table
           caption="Queues"
-          columns={[{ title: 'Queue', cell: (row) => <Name row={row} prefix={prefix} /> }, ...columns]}
+          columns={[{ title: 'Queue', cell: (row) => <QueueName row={row} prefix={prefix} /> }, ...columns]}
           rows={value.summaries}
           keyOf={({ folder }) => folder}
           empty={chosen === null ? 'No queue has this prefix.' : 'There is no such queue.'}
@@ -108,11 +113,11 @@ function Queues({ api, prefix, chosen }: QueuesProps) {
   );
 }
 
-function Name({ row, prefix }: { readonly row: Summary; readonly prefix: string }) {
+function QueueName({ row, prefix }: { readonly row: Summary; readonly prefix: string }) {
   return (
     <>
       <a href={addressOfQueues(prefix, row)} title={shownName(row.qualifiedName)}>
-        {shownName(row.name)}
+        <Name text={row.name} />
       </a>
       {row.isPaused === true && <small class="expired"> Paused</small>}
       {row.problem !== undefined && <small class="deleted"> {row.problem}</small>}
@@ -145,13 +150,29 @@ const columns: readonly Column<Summary>[] = [
 ];
 
 const failureColumns: readonly Column<Failure>[] = [
-  { title: 'Job', cell: ({ id }) => <code>{shownName(id)}</code> },
+  {
+    title: 'Job',
+    cell: ({ id }) => (
+      <code>
+        <Name text={id} />
+      </code>
+    ),
+  },
+  { title: 'Name', cell: ({ name }) => name !== null && <Name text={name} /> },
   { title: 'Failed at', cell: ({ timeMs }) => timeMs !== null && <time>{dateText(timeMs)}</time> },
   {
     title: 'Reason',
     cell: ({ reason }) => {
       if (reason === null) return <span class="deleted">The job's status is damaged.</span>;
-      return reason.length > reasonMaxLength ? `${reason.slice(0, reasonMaxLength)}…` : reason;
+      if (reason.length <= reasonMaxLength) return reason;
+      return (
+        <details>
+          <summary>
+            <span>{reason.slice(0, summaryLength)}… </span>The whole reason
+          </summary>
+          {reason}
+        </details>
+      );
     },
   },
 ];

@@ -30,7 +30,7 @@ export function keysOfJob(entry: Key): { readonly job: Key; readonly status: Key
 
 /** The unescaped text in the last segment of a key, such as the job id of an index entry. */
 export function nameIn(key: Key): string {
-  const escaped = new TextDecoder().decode(bytesOfKey(lastSegment(key)));
+  const escaped = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytesOfKey(lastSegment(key)));
   return escaped.replaceAll(/%(?:u([\dA-F]{4})|([\dA-F]{2}))/g, (_, long?: string, short?: string) =>
     String.fromCharCode(Number.parseInt(long ?? short ?? '', 16)),
   );

@@ -3,7 +3,7 @@ import type { Api } from '../../../api/api.ts';
 import { may } from '../../../api/rights.ts';
 import { type Polled, usePolled } from '../../../api/use-polled.ts';
 import { addressOf, currentLocation } from '../../../navigation/location.ts';
-import { keyOfText, shownKey, typedKey } from '../../data/store/key.ts';
+import { shownKey, typedKey } from '../../data/store/key.ts';
 import { prefixRange } from '../../data/store/key-range.ts';
 import { findQueues, type JobQueue, type JobQueues } from './bullmq-api.ts';
 import { defaultQueuePrefix } from './layout.ts';
@@ -25,11 +25,6 @@ export function addressOfQueues(prefix: string, queue?: JobQueue): string {
     ...(prefix !== defaultQueuePrefix && { 'queue-prefix': prefix }),
     ...(queue !== undefined && { queue: shownKey(queue.folder.slice(typedKey(prefix).length, -1)) }),
   });
-}
-
-/** A name or id, with escapes for characters that are invisible or turn the text around. */
-export function shownName(name: string): string {
-  return shownKey(keyOfText(name));
 }
 
 /** Like `usePolled`, but slower after a slow read, and without the value of earlier `inputs`. `load` gets its last result. */

@@ -1,4 +1,4 @@
-import { printable } from '@quorate/protocol/printable';
+import { printable } from '@quorate/text/printable';
 import type { Api } from '../../../api/api.ts';
 import { bytesOf } from '../../../api/json-values.ts';
 import { method } from '../../../api/method.ts';

@@ -135,13 +135,13 @@ test('a compacted start and a refusal end the watch with the reason', async () =
   ]);
 });
 
-test('the list keeps the latest changes, and counts all', () => {
-  const recent = new RecentChanges(3);
+test('the filter hides changes and removes none, and the list says which it no longer keeps', () => {
+  const recent = new RecentChanges({ shownMax: 3, keptMax: 10 });
   const change = (revision: number): Change => ({
     kind: revision % 2 === 0 ? 'put' : 'delete',
     revision,
     key: `key${revision}`,
-    keyBase64: '',
+    keyBase64: btoa(`key${revision}`),
     preview: '',
     valueBytes: 0,
     isNew: false,
@@ -149,12 +149,18 @@ test('the list keeps the latest changes, and counts all', () => {
     arrivedMs: null,
   });
   const revisions = (): readonly number[] => recent.latest.map(({ revision }) => revision);
-  for (let revision = 1; revision <= 100; revision += 1) recent.add([change(revision)]);
-  assert.deepEqual([revisions(), recent.seen, recent.dropped], [[100, 99, 98], 100, 97]);
-  recent.filter = { text: 'key1', kind: 'put' };
-  assert.deepEqual([revisions(), recent.dropped], [[100], 0]);
-  recent.add([101, 102, 103, 104, 110, 202].map(change));
-  assert.deepEqual([revisions(), recent.seen, recent.dropped], [[110, 104, 102], 106, 1]);
+  const state = () => [revisions(), recent.seen, recent.passed, recent.unsearched];
+  recent.add([1, 2].map(change));
+  recent.filter = { text: 'KEY\\x31', kind: 'all' };
+  recent.add([3, 10].map(change));
+  assert.deepEqual(state(), [[10, 1], 4, 2, 0]);
+  recent.filter = { text: '', kind: 'put' };
+  assert.deepEqual(state(), [[10, 2], 4, 2, 0]);
+  recent.filter = { text: 'key1', kind: 'all' };
+  recent.add(Array.from({ length: 50 }, (_, index) => change(20 + index)));
+  assert.deepEqual(state(), [[10, 1], 54, 2, 0], 'a rare change stays');
+  recent.filter = { text: '', kind: 'all' };
+  assert.deepEqual(state(), [[69, 68, 67], 54, 10, 44]);
   recent.clear();
-  assert.deepEqual([revisions(), recent.seen, recent.dropped], [[], 0, 0]);
+  assert.deepEqual(state(), [[], 0, 0, 0]);
 });

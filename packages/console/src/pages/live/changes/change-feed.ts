@@ -4,13 +4,13 @@ import { ApiError, QuietStreamError } from '../../../api/api-error.ts';
 import { numberOf } from '../../../api/json-values.ts';
 import { passed } from '../../../api/use-polled.ts';
 import { prefixRange, wireRange } from '../../data/store/key-range.ts';
-import { keyOfText } from '../../data/store/key.ts';
+import { typedKey } from '../../data/store/key.ts';
 import { changeOf, watch, type WatchResponse } from './change.ts';
 import { RecentChanges } from './recent-changes.ts';
 
 /** What somebody watches. */
 export type WatchTarget = {
-  /** Empty: all keys. */
+  /** With escapes, as keys are shown. Empty: all keys. */
   readonly prefix: string;
   /** Null: from now on. */
   readonly fromRevision: number | null;
@@ -31,7 +31,7 @@ export type FeedState =
   | { readonly kind: 'compacted'; readonly oldest: number }
   | { readonly kind: 'failed'; readonly error: Error };
 
-const keptMax = 250;
+const limits = { shownMax: 250, keptMax: 10_000 };
 /** How often the page is drawn at most, however many changes arrive. */
 const drawIntervalMs = 200;
 /** After so much work, the browser gets time to draw and to react to the user. */
@@ -49,7 +49,7 @@ const finalCodes: ReadonlySet<number> = new Set([3, 7, 11, 12]);
  */
 export class ChangeFeed {
   readonly target: WatchTarget;
-  readonly recent = new RecentChanges(keptMax);
+  readonly recent = new RecentChanges(limits);
   readonly #source: Pick<Api, 'stream'>;
   readonly #state = state<FeedState>({ kind: 'connecting' });
   /** Changes when there is something new to draw. */
@@ -148,7 +148,7 @@ export class ChangeFeed {
   /** Watches from the next revision on. Leaves the browser time for other work. */
   async *#responses(signal: AbortSignal): AsyncGenerator<WatchResponse> {
     const create_request = {
-      ...wireRange(prefixRange(keyOfText(this.target.prefix))),
+      ...wireRange(prefixRange(typedKey(this.target.prefix))),
       start_revision: this.#next ?? 0,
       // Tells which lease a deleted key had.
       prev_kv: true,

@@ -5,11 +5,12 @@ import { CommandBlock } from '../../../components/command-block.tsx';
 import { shellCommand } from '../../../components/shell-command.ts';
 import { submitted } from '../../../components/submitted.ts';
 import { type Column, Table } from '../../../components/table.tsx';
-import { counted, formatTime } from '../../../components/units.ts';
+import { counted, formatCount, formatTime } from '../../../components/units.ts';
 import { addressOf } from '../../../navigation/location.ts';
+import { bytesOfKey, typedKey } from '../../data/store/key.ts';
 import type { Change } from './change.ts';
 import { ChangeDetails } from './change-details.tsx';
-import type { ChangeFeed, WatchTarget } from './change-feed.ts';
+import type { ChangeFeed } from './change-feed.ts';
 import { FeedMessage, FeedStatus } from './feed-status.tsx';
 import { LeaseEnds } from './lease-ends.ts';
 import type { ChangeFilter } from './recent-changes.ts';
@@ -19,7 +20,7 @@ type ChangesViewProps = { readonly api: Api; readonly feed: ChangeFeed };
 /** The changes of keys as they happen. */
 export function ChangesView({ api, feed }: ChangesViewProps) {
   const recent = feed.changes();
-  const { latest, seen, dropped } = recent;
+  const { latest, seen, passed, unsearched } = recent;
   const ends = useMemo(() => new LeaseEnds(api), [api]);
   const [selected, select] = useState<Change | null>(null);
   useAnswers(ends, latest);
@@ -29,12 +30,14 @@ export function ChangesView({ api, feed }: ChangesViewProps) {
   }, [feed]);
   return (
     <>
-      <TargetForm key={JSON.stringify(feed.target)} target={feed.target} />
+      <TargetForm key={JSON.stringify(feed.target)} feed={feed} />
       <div class="toolbar">
         <FeedStatus feed={feed} />
         <span class="muted">
           {counted(seen, 'change')}
-          {dropped > 0 && `, the latest ${latest.length} are shown`}
+          {unsearched > 0 && `, the oldest ${formatCount(unsearched)} are no longer kept`}
+          {passed < seen - unsearched && `, ${formatCount(seen - unsearched - passed)} hidden by the filter`}
+          {passed > latest.length && `, the latest ${latest.length} are shown`}
         </span>
         <span class="right">
           <Filter feed={feed} />
@@ -98,9 +101,12 @@ function Kind({ change, ends }: { readonly change: Change; readonly ends: LeaseE
 }
 
 /** Chooses what is watched. The address has it, so that it can be shared. */
-function TargetForm({ target }: { readonly target: WatchTarget }) {
+function TargetForm({ feed }: { readonly feed: ChangeFeed }) {
+  const { target } = feed;
   const watch = (form: HTMLFormElement): void => {
     const { prefix = '', from = '' } = Object.fromEntries(new FormData(form)) as Record<string, string>;
+    // The same target leaves the address as it is.
+    if (feed.state.kind === 'failed') feed.start();
     location.hash = addressOf('live', { ...(prefix !== '' && { prefix }), ...(from !== '' && { from }) });
   };
   return (
@@ -160,5 +166,5 @@ function commandFor({ target: { prefix, fromRevision }, recent }: ChangeFeed): s
   if (fromRevision !== null) words.push('--rev', String(fromRevision));
   if (kind !== 'all') words.push('--only', kind === 'put' ? 'puts' : 'deletions');
   if (prefix === '') return shellCommand([...words, '--all']);
-  return shellCommand([...words, '--prefix'], [new TextEncoder().encode(prefix)]);
+  return shellCommand([...words, '--prefix'], [bytesOfKey(typedKey(prefix))]);
 }

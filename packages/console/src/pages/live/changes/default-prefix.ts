@@ -1,11 +1,9 @@
 import { covers, type Span } from '../../../api/permissions.ts';
+import { shownKey } from '../../data/store/key.ts';
 import { prefixOf } from '../../data/store/key-range.ts';
-import { textOf } from '../../data/value/value-format.ts';
 
-/** What is watched until the user chooses: all keys, or else the first readable prefix that is text. */
+/** What is watched until the user chooses: all keys, or else the first readable prefix. */
 export function defaultPrefix(readable: readonly Span[]): string {
   if (covers(readable, { start: '', end: null })) return '';
-  const prefixes = readable.flatMap((span) => prefixOf(span) ?? []).toSorted();
-  const texts = prefixes.map((prefix) => textOf(Uint8Array.from(prefix, (byte) => byte.charCodeAt(0))));
-  return texts.find((text) => text !== null) ?? '';
+  return shownKey(readable.flatMap((span) => prefixOf(span) ?? []).toSorted()[0] ?? '');
 }

@@ -1,3 +1,4 @@
+import { Needle } from '../../data/store/key-search-needle.ts';
 import type { Change } from './change.ts';
 
 /** Which changes a user wants to see. */
@@ -9,32 +10,40 @@ export type ChangeFilter = {
 
 export const noFilter: ChangeFilter = { text: '', kind: 'all' };
 
-/** The latest changes that pass the filter. Counts all, but keeps only as many as a page can show. */
+type Limits = { readonly shownMax: number; readonly keptMax: number };
+
+/** The latest changes. The filter chooses which are shown, and removes none. */
 export class RecentChanges {
-  readonly #keptMax: number;
+  readonly #limits: Limits;
+  /** The latest changes, whatever the filter is. */
   #kept: Change[] = [];
+  /** The latest that pass the filter. A rare one stays here after it has left `#kept`. */
+  #passing: Change[] = [];
   #filter: ChangeFilter = noFilter;
+  #needle = new Needle('');
   #passed = 0;
   #seen = 0;
+  #unsearched = 0;
 
-  constructor(keptMax: number) {
-    this.#keptMax = keptMax;
+  constructor(limits: Limits) {
+    this.#limits = limits;
   }
 
   get filter(): ChangeFilter {
     return this.#filter;
   }
 
-  /** Also removes the changes that the new filter does not let pass. */
   set filter(filter: ChangeFilter) {
     this.#filter = filter;
-    this.#kept = this.#kept.filter((change) => passes(change, filter));
-    this.#passed = this.#kept.length;
+    this.#needle = new Needle(filter.text);
+    this.#passing = this.#kept.filter((change) => this.#passes(change));
+    this.#passed = this.#passing.length;
+    this.#unsearched = this.#seen - this.#kept.length;
   }
 
-  /** The latest ones, newest first. */
+  /** The latest ones that pass the filter, newest first. */
   get latest(): readonly Change[] {
-    return this.#kept.slice(-this.#keptMax).reverse();
+    return this.#passing.slice(-this.#limits.shownMax).reverse();
   }
 
   /** How many were seen, whatever the filter is. */
@@ -42,29 +51,38 @@ export class RecentChanges {
     return this.#seen;
   }
 
-  /** How many have passed the filter since it was set, and are no longer kept. */
-  get dropped(): number {
-    return Math.max(0, this.#passed - this.#keptMax);
+  /** How many have passed the filter. */
+  get passed(): number {
+    return this.#passed;
+  }
+
+  /** How many of the oldest changes were no longer kept when the filter was set. */
+  get unsearched(): number {
+    return this.#unsearched;
   }
 
   add(changes: readonly Change[]): void {
     this.#seen += changes.length;
     for (const change of changes) {
-      if (!passes(change, this.#filter)) continue;
-      this.#passed += 1;
       this.#kept.push(change);
+      if (!this.#passes(change)) continue;
+      this.#passed += 1;
+      this.#passing.push(change);
     }
     // Rarely, so that each change costs little.
-    if (this.#kept.length > 2 * this.#keptMax) this.#kept = this.#kept.slice(-this.#keptMax);
+    const { keptMax, shownMax } = this.#limits;
+    if (this.#kept.length > 2 * keptMax) this.#kept = this.#kept.slice(-keptMax);
+    if (this.#passing.length > 2 * shownMax) this.#passing = this.#passing.slice(-shownMax);
   }
 
   clear(): void {
     this.#kept = [];
-    this.#passed = 0;
     this.#seen = 0;
+    this.filter = this.#filter;
   }
-}
 
-function passes({ key, kind }: Change, filter: ChangeFilter): boolean {
-  return (filter.kind === 'all' || kind === filter.kind) && key.includes(filter.text);
+  #passes({ keyBase64, kind }: Change): boolean {
+    if (this.#filter.kind !== 'all' && kind !== this.#filter.kind) return false;
+    return this.#filter.text === '' || this.#needle.find(atob(keyBase64)) !== null;
+  }
 }

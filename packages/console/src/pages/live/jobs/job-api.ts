@@ -164,5 +164,5 @@ function jsonOf<Value>({ value }: JsonEntry): Value {
 }
 
 function textOf(base64: string | undefined): string {
-  return new TextDecoder().decode(bytesOf(base64));
+  return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytesOf(base64));
 }

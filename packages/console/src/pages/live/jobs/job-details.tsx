@@ -1,13 +1,12 @@
-import { useState } from 'preact/hooks';
 import type { Api } from '../../../api/api.ts';
-import { may } from '../../../api/rights.ts';
 import { usePolled } from '../../../api/use-polled.ts';
-import { Button } from '../../../components/button.tsx';
 import { CommandBlock } from '../../../components/command-block.tsx';
 import { ConfirmDialog } from '../../../components/confirm-dialog.tsx';
+import { shownName } from '../../../components/shown-name.ts';
 import { Notice } from '../../../components/notice.tsx';
 import { shellCommand } from '../../../components/shell-command.ts';
 import { type Column, Table } from '../../../components/table.tsx';
+import { formatTime } from '../../../components/units.ts';
 import { durationText } from '../time-left.ts';
 import { type Job, type JobRun, readRuns } from './job-api.ts';
 import { triggerJob } from './trigger-job.ts';
@@ -25,8 +24,10 @@ export function JobHistory({ api, job }: JobProps) {
     { title: 'Started', cell: ({ startedAt }) => new Date(startedAt).toLocaleString('sv') },
     {
       title: 'Result',
-      cell: ({ state, attempt }) => {
-        const shown = state === 'running' && runningOn === null ? 'abandoned' : state;
+      cell: ({ state, attempt, startedAt }) => {
+        // The list of jobs may not know of a run that has just begun.
+        const isOver = runningOn === null && startedAt <= (latestRun?.startedAt ?? '');
+        const shown = state === 'running' && isOver ? 'abandoned' : state;
         return (
           <span class={shown === 'failed' || shown === 'abandoned' ? 'deleted' : 'put'}>
             {shown}
@@ -67,7 +68,7 @@ export function JobHistory({ api, job }: JobProps) {
 }
 
 function titleOf({ name, namespace }: Job): string {
-  return namespace === '' ? name : `${name} in ${namespace}`;
+  return namespace === '' ? shownName(name) : `${shownName(name)} in ${shownName(namespace)}`;
 }
 
 function commandOf(verb: string, { name, namespace }: Job): string {
@@ -86,30 +87,43 @@ function tookOf({ startedAt, endedAt }: JobRun): string {
   return tookMs < 1_000 ? `${tookMs} ms` : durationText(tookMs);
 }
 
-/** A button that has a process run the job, if the user may ask for that. */
-export function RunNow({ api, job, onAsked }: JobProps & { readonly onAsked: (news: string) => void }) {
-  const [isAsking, setAsking] = useState(false);
+type RunNowProps = JobProps & {
+  readonly isListed: boolean;
+  /** `news` is in the past tense, so that it stays true. */
+  readonly onAsked: (news: string) => void;
+  readonly onClose: () => void;
+};
+
+/** Asks whether a process is to run the job. */
+export function RunNow({ api, job, isListed, onAsked, onClose }: RunNowProps) {
   const name = titleOf(job);
-  if (!may.write({ start: `${job.path}/`, end: `${job.path}0` })) return null;
   const run = async (): Promise<void> => {
     const outcome = await triggerJob(api, job.path);
-    onAsked(
-      outcome === 'started' ? `${name} was started.` : `${name} is running, and runs again afterwards.`,
-    );
+    const time = formatTime(Date.now());
+    const news = {
+      started: `${name} was started at ${time}.`,
+      queued: `A run of ${name} was requested at ${time}, to follow the run that was in progress.`,
+      unknown: `A run of ${name} was requested at ${time}, but the console could not see whether it started.`,
+    };
+    onAsked(news[outcome]);
   };
   return (
-    <>
-      <Button onClick={() => setAsking(true)}>Run now</Button>
-      {isAsking && (
-        <ConfirmDialog
-          title={`Run ${name} now?`}
-          consequence="One process runs it once, after the present run if there is one. The schedule stays."
-          action="Run now"
-          command={commandOf('run', job)}
-          onConfirm={run}
-          onClose={() => setAsking(false)}
-        />
-      )}
-    </>
+    <ConfirmDialog
+      title={`Run ${name} now?`}
+      consequence={
+        <>
+          <p>One process runs it once, after the present run if there is one. The schedule stays.</p>
+          {!isListed && (
+            <p class="notice" role="alert">
+              The job is no longer in the list.
+            </p>
+          )}
+        </>
+      }
+      action="Run now"
+      command={commandOf('run', job)}
+      onConfirm={run}
+      onClose={onClose}
+    />
   );
 }

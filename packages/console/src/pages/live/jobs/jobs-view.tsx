@@ -1,7 +1,9 @@
 import { useState } from 'preact/hooks';
 import type { Api } from '../../../api/api.ts';
 import { may } from '../../../api/rights.ts';
+import { Button } from '../../../components/button.tsx';
 import { CommandBlock } from '../../../components/command-block.tsx';
+import { Name } from '../../../components/name.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { type Column, Table } from '../../../components/table.tsx';
 import { useNow } from '../../../components/use-now.ts';
@@ -12,11 +14,19 @@ import { useJobs } from './use-jobs.ts';
 
 const intervals = { readMs: 2_000, searchMs: 30_000 };
 
-const namespaces: Column<Job> = { title: 'Namespace', cell: ({ namespace }) => <code>{namespace}</code> };
+const namespaces: Column<Job> = {
+  title: 'Namespace',
+  cell: ({ namespace }) => (
+    <code>
+      <Name text={namespace} />
+    </code>
+  ),
+};
 
 /** The jobs of which one process in a cluster runs each due time. */
 export function JobsView({ api }: { readonly api: Api }) {
   const [chosen, choose] = useState<string | null>(null);
+  const [asking, ask] = useState<Job | null>(null);
   const [news, setNews] = useState({ text: '' });
   const { value, error, search } = useJobs(api, intervals, news);
   const paths = search.value?.paths ?? [];
@@ -27,7 +37,10 @@ export function JobsView({ api }: { readonly api: Api }) {
   };
   const actions: Column<Job> = {
     title: 'Actions',
-    cell: (job) => <RunNow api={api} job={job} onAsked={(text) => onAsked(job, text)} />,
+    cell: (job) =>
+      may.write({ start: `${job.path}/`, end: `${job.path}0` }) && (
+        <Button onClick={() => ask(job)}>Run now</Button>
+      ),
   };
   const nowMs = useNow();
   return (
@@ -60,6 +73,15 @@ export function JobsView({ api }: { readonly api: Api }) {
           )}
         </>
       )}
+      {asking !== null && (
+        <RunNow
+          api={api}
+          job={asking}
+          isListed={value?.some(({ path }) => path === asking.path) === true}
+          onAsked={(text) => onAsked(asking, text)}
+          onClose={() => ask(null)}
+        />
+      )}
       <p role="status">{news.text}</p>
       {shown === undefined ? (
         <CommandBlock command="quorate jobs list" />
@@ -76,7 +98,7 @@ function columnsFor(nowMs: number, choose: (path: string) => void): readonly Col
       title: 'Job',
       cell: ({ name, path }) => (
         <button type="button" class="link" onClick={() => choose(path)}>
-          {name}
+          <Name text={name} />
         </button>
       ),
     },

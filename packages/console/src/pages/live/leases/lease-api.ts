@@ -1,4 +1,4 @@
-import { printable } from '@quorate/protocol/printable';
+import { printable } from '@quorate/text/printable';
 import type { Api } from '../../../api/api.ts';
 import { bytesOf, idOf, numberOf } from '../../../api/json-values.ts';
 import { method } from '../../../api/method.ts';
@@ -54,13 +54,23 @@ export async function readLeases(api: Api, limit: number, signal?: AbortSignal):
 }
 
 /** All keys of a lease, or null if it has ended. Rejects if the user may not read one of them. */
-export async function readKeysOf(api: Api, lease: string): Promise<readonly string[] | null> {
-  const { TTL, keys = [] } = await api.call(timeToLive, { ID: decimal(lease), keys: true });
+export async function readKeysOf(
+  api: Api,
+  lease: string,
+  signal?: AbortSignal,
+): Promise<readonly string[] | null> {
+  const { TTL, keys = [] } = await api.call(timeToLive, { ID: decimal(lease), keys: true }, signal);
   return TTL === '-1' ? null : keys.map((key) => printable(bytesOf(key)));
 }
 
+/** When the lease ends by the browser's clock. 0 if it has ended. */
+export async function readEndMs(api: Api, lease: string, signal?: AbortSignal): Promise<number> {
+  const { TTL } = await api.call(timeToLive, { ID: decimal(lease), keys: false }, signal);
+  return TTL === '-1' ? 0 : Date.now() + numberOf(TTL) * 1_000;
+}
+
 export async function hasEnded(api: Api, lease: string, signal?: AbortSignal): Promise<boolean> {
-  return (await api.call(timeToLive, { ID: decimal(lease), keys: false }, signal)).TTL === '-1';
+  return (await readEndMs(api, lease, signal)) === 0;
 }
 
 export async function revokeLease(api: Api, lease: string): Promise<void> {

@@ -20,11 +20,11 @@ const limits = { first: 50, more: 1_000 };
 export function LeasesView({ api }: { readonly api: Api }) {
   const [limit, setLimit] = useState(limits.first);
   const [revoked, setRevoked] = useState(0);
-  const [selected, select] = useState<string | null>(null);
+  const [selected, select] = useState<Lease | null>(null);
+  const [revoking, revoke] = useState<string | null>(null);
   const load = async (signal: AbortSignal) => readLeases(api, limit, signal);
   const { value, error } = usePolled(load, intervalMs, [limit, revoked]);
   const nowMs = useNow();
-  const details = value?.leases.find(({ id }) => id === selected);
   const hidden = value === null ? 0 : value.total - value.leases.length;
   return (
     <>
@@ -37,7 +37,7 @@ export function LeasesView({ api }: { readonly api: Api }) {
           </p>
           <Table
             caption="Leases"
-            columns={columnsFor({ api, nowMs, select, onRevoked: () => setRevoked(revoked + 1) })}
+            columns={columnsFor(nowMs, select, revoke)}
             rows={value.leases}
             keyOf={({ id }) => id}
             empty="No client has a lease."
@@ -50,26 +50,32 @@ export function LeasesView({ api }: { readonly api: Api }) {
         </>
       )}
       <CommandBlock command="quorate lease list" />
-      {details !== undefined && <LeaseDetails api={api} lease={details} onClose={() => select(null)} />}
+      {selected !== null && <LeaseDetails api={api} lease={selected} onClose={() => select(null)} />}
+      {revoking !== null && (
+        <RevokeLease
+          api={api}
+          lease={revoking}
+          action="Revoke"
+          title={`Revoke the lease ${revoking}?`}
+          onRevoked={() => setRevoked(revoked + 1)}
+          onClose={() => revoke(null)}
+        />
+      )}
     </>
   );
 }
 
-type ColumnParts = {
-  readonly api: Api;
-  readonly nowMs: number;
-  /** Shows the details of a lease. */
-  readonly select: (id: string) => void;
-  readonly onRevoked: () => void;
-};
-
-function columnsFor({ api, nowMs, select, onRevoked }: ColumnParts): readonly Column<Lease>[] {
+function columnsFor(
+  nowMs: number,
+  select: (lease: Lease) => void,
+  revoke: (id: string) => void,
+): readonly Column<Lease>[] {
   return [
     {
       title: 'Lease',
-      cell: ({ id }) => (
-        <button type="button" class="link" onClick={() => select(id)}>
-          {id}
+      cell: (lease) => (
+        <button type="button" class="link" onClick={() => select(lease)}>
+          {lease.id}
         </button>
       ),
     },
@@ -80,15 +86,7 @@ function columnsFor({ api, nowMs, select, onRevoked }: ColumnParts): readonly Co
       title: 'Actions',
       cell: ({ id, rawKeys, keyCount }) =>
         rawKeys.every(may.writeKey) &&
-        (keyCount === 0 || may.writeSome()) && (
-          <RevokeLease
-            api={api}
-            lease={id}
-            action="Revoke"
-            title={`Revoke the lease ${id}?`}
-            onRevoked={onRevoked}
-          />
-        ),
+        (keyCount === 0 || may.writeSome()) && <Button onClick={() => revoke(id)}>Revoke</Button>,
     },
   ];
 }

@@ -1,10 +1,12 @@
-import { printable } from '@quorate/protocol/printable';
+import { decodeStrictly, printable } from '@quorate/text/printable';
 import type { Api } from '../../../api/api.ts';
 import { bytesOf, idOf, numberOf } from '../../../api/json-values.ts';
 import { method } from '../../../api/method.ts';
+import { shownName } from '../../../components/shown-name.ts';
 
 /** A lock or an election, with all who want it. */
 export type Queue = {
+  /** Exact, with escapes. */
   readonly name: string;
   readonly nameBytes: Uint8Array;
   /** How many are in the queue, with the owner. */
@@ -44,7 +46,7 @@ export async function readQueues(api: Api, limit: number, signal?: AbortSignal):
   return {
     total: numberOf(total),
     queues: queues.map(({ name, length, places = [] }) => ({
-      name: printable(bytesOf(name)),
+      name: nameOf(bytesOf(name)),
       nameBytes: bytesOf(name),
       length: numberOf(length),
       places: places.map(({ value, lease, create_revision, remaining_ms }) => ({
@@ -55,4 +57,9 @@ export async function readQueues(api: Api, limit: number, signal?: AbortSignal):
       })),
     })),
   };
+}
+
+function nameOf(bytes: Uint8Array): string {
+  const text = decodeStrictly(bytes);
+  return text === null ? printable(bytes).replaceAll(' ', '\\x20') : shownName(text);
 }

@@ -18,7 +18,7 @@ export type ListRequest = {
   previewBytes?: number | undefined;
   /**
    * Searches: lists only the keys that end with these bytes and that the caller may read, without folders. An answer covers at
-   * most 100,000 keys, so it may have `next` and no entries. Releases up to 0.3.0 ignore it.
+   * most 100,000 keys, so it may have `next` and no entries.
    */
   suffix?: Uint8Array | undefined;
 };
@@ -80,7 +80,6 @@ export const ListRequest: MessageCodec<ListRequest> = {
       suffix: base.suffix ?? undefined,
     };
   },
-  fromPartial: (base) => ListRequest.create(base),
 };
 
 export type ListResponse = {
@@ -128,7 +127,6 @@ export const ListResponse: MessageCodec<ListResponse> = {
       next: base.next ?? noBytes,
     };
   },
-  fromPartial: (base) => ListResponse.create(base),
 };
 
 export type ListEntry = {
@@ -189,7 +187,6 @@ export const ListEntry: MessageCodec<ListEntry> = {
       preview: ifPresent(base.preview, ValuePreview.create),
     };
   },
-  fromPartial: (base) => ListEntry.create(base),
 };
 
 export type ValuePreview = {
@@ -238,7 +235,6 @@ export const ValuePreview: MessageCodec<ValuePreview> = {
       lease: ifPresent(base.lease, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => ValuePreview.create(base),
 };
 
 export type VersionsRequest = {
@@ -286,7 +282,6 @@ export const VersionsRequest: MessageCodec<VersionsRequest> = {
       limit: base.limit ?? 0,
     };
   },
-  fromPartial: (base) => VersionsRequest.create(base),
 };
 
 export type VersionsResponse = {
@@ -340,7 +335,6 @@ export const VersionsResponse: MessageCodec<VersionsResponse> = {
       compactedRevision: base.compactedRevision ?? 0,
     };
   },
-  fromPartial: (base) => VersionsResponse.create(base),
 };
 
 /** A version of a key, or its deletion. */
@@ -395,7 +389,6 @@ export const PastVersion: MessageCodec<PastVersion> = {
       readableRevision: base.readableRevision ?? 0,
     };
   },
-  fromPartial: (base) => PastVersion.create(base),
 };
 
 export type DeletedRequest = {
@@ -443,7 +436,6 @@ export const DeletedRequest: MessageCodec<DeletedRequest> = {
       limit: base.limit ?? 0,
     };
   },
-  fromPartial: (base) => DeletedRequest.create(base),
 };
 
 export type DeletedResponse = {
@@ -491,7 +483,6 @@ export const DeletedResponse: MessageCodec<DeletedResponse> = {
       next: base.next ?? noBytes,
     };
   },
-  fromPartial: (base) => DeletedResponse.create(base),
 };
 
 export type DeletedKey = {
@@ -532,7 +523,6 @@ export const DeletedKey: MessageCodec<DeletedKey> = {
       deletedRevision: base.deletedRevision ?? 0,
     };
   },
-  fromPartial: (base) => DeletedKey.create(base),
 };
 
 export type UsageRequest = {
@@ -588,7 +578,6 @@ export const UsageRequest: MessageCodec<UsageRequest> = {
       limit: base.limit ?? 0,
     };
   },
-  fromPartial: (base) => UsageRequest.create(base),
 };
 
 export type LargestRequest = {
@@ -616,7 +605,6 @@ export const LargestRequest: MessageCodec<LargestRequest> = {
     return {
     };
   },
-  fromPartial: (base) => LargestRequest.create(base),
 };
 
 export type UsageResponse = {
@@ -697,7 +685,6 @@ export const UsageResponse: MessageCodec<UsageResponse> = {
       store: ifPresent(base.store, StoreUsage.create),
     };
   },
-  fromPartial: (base) => UsageResponse.create(base),
 };
 
 /** What fills the store besides keys and values. The bytes of leases and client sessions are estimates. */
@@ -758,7 +745,6 @@ export const StoreUsage: MessageCodec<StoreUsage> = {
       overheadBytes: base.overheadBytes ?? 0,
     };
   },
-  fromPartial: (base) => StoreUsage.create(base),
 };
 
 /** Bytes are those of keys and values, without the overhead of the engine. */
@@ -827,7 +813,6 @@ export const UsageRow: MessageCodec<UsageRow> = {
       writes: base.writes ?? 0,
     };
   },
-  fromPartial: (base) => UsageRow.create(base),
 };
 
 export const browseService = {

@@ -29,7 +29,6 @@ export const DescribeFastWritesRequest: MessageCodec<DescribeFastWritesRequest> 
     return {
     };
   },
-  fromPartial: (base) => DescribeFastWritesRequest.create(base),
 };
 
 export type DescribeFastWritesResponse = {
@@ -78,7 +77,6 @@ export const DescribeFastWritesResponse: MessageCodec<DescribeFastWritesResponse
       acknowledgements: base.acknowledgements ?? 0,
     };
   },
-  fromPartial: (base) => DescribeFastWritesResponse.create(base),
 };
 
 export type FastWriteVoter = {
@@ -118,7 +116,6 @@ export const FastWriteVoter: MessageCodec<FastWriteVoter> = {
       clientUrls: base.clientUrls?.slice() ?? [],
     };
   },
-  fromPartial: (base) => FastWriteVoter.create(base),
 };
 
 export type RecordRequest = {
@@ -180,7 +177,6 @@ export const RecordRequest: MessageCodec<RecordRequest> = {
       writes: base.writes?.map(FastWrite.create) ?? [],
     };
   },
-  fromPartial: (base) => RecordRequest.create(base),
 };
 
 export type FastWrite = {
@@ -247,7 +243,6 @@ export const FastWrite: MessageCodec<FastWrite> = {
       operation: createCase(base.operation, { put: PutRequest.create, deleteRange: DeleteRangeRequest.create }),
     };
   },
-  fromPartial: (base) => FastWrite.create(base),
 };
 
 export type RecordResponse = {
@@ -319,7 +314,6 @@ export const RecordResponse: MessageCodec<RecordResponse> = {
       mayHaveOthers: base.mayHaveOthers ?? false,
     };
   },
-  fromPartial: (base) => RecordResponse.create(base),
 };
 
 export const fastWritesService = {

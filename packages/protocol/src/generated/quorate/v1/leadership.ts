@@ -35,7 +35,6 @@ export const TransferLeadershipRequest: MessageCodec<TransferLeadershipRequest> 
       to: ifPresent(base.to, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => TransferLeadershipRequest.create(base),
 };
 
 export type TransferLeadershipResponse = {
@@ -63,7 +62,6 @@ export const TransferLeadershipResponse: MessageCodec<TransferLeadershipResponse
     return {
     };
   },
-  fromPartial: (base) => TransferLeadershipResponse.create(base),
 };
 
 export const leadershipService = {

@@ -36,7 +36,6 @@ export const ListLeasesRequest: MessageCodec<ListLeasesRequest> = {
       limit: base.limit ?? 0,
     };
   },
-  fromPartial: (base) => ListLeasesRequest.create(base),
 };
 
 export type ListLeasesResponse = {
@@ -84,7 +83,6 @@ export const ListLeasesResponse: MessageCodec<ListLeasesResponse> = {
       leases: base.leases?.map(LeaseSummary.create) ?? [],
     };
   },
-  fromPartial: (base) => ListLeasesResponse.create(base),
 };
 
 export type LeaseSummary = {
@@ -146,7 +144,6 @@ export const LeaseSummary: MessageCodec<LeaseSummary> = {
       keys: base.keys?.slice() ?? [],
     };
   },
-  fromPartial: (base) => LeaseSummary.create(base),
 };
 
 export type ListQueuesRequest = {
@@ -181,7 +178,6 @@ export const ListQueuesRequest: MessageCodec<ListQueuesRequest> = {
       limit: base.limit ?? 0,
     };
   },
-  fromPartial: (base) => ListQueuesRequest.create(base),
 };
 
 export type ListQueuesResponse = {
@@ -229,7 +225,6 @@ export const ListQueuesResponse: MessageCodec<ListQueuesResponse> = {
       queues: base.queues?.map(Queue.create) ?? [],
     };
   },
-  fromPartial: (base) => ListQueuesResponse.create(base),
 };
 
 export type Queue = {
@@ -278,7 +273,6 @@ export const Queue: MessageCodec<Queue> = {
       places: base.places?.map(QueuePlace.create) ?? [],
     };
   },
-  fromPartial: (base) => Queue.create(base),
 };
 
 export type QueuePlace = {
@@ -332,7 +326,6 @@ export const QueuePlace: MessageCodec<QueuePlace> = {
       value: base.value ?? noBytes,
     };
   },
-  fromPartial: (base) => QueuePlace.create(base),
 };
 
 export const leasesService = {

@@ -13,12 +13,9 @@ export const OperationMethod = {
   TXN: 3,
   /** The request is a PutManyRequest, and the response a PutManyResponse, of any size. */
   PUT_MANY: 4,
-  /** `Expiring/Put`. The members of a cluster of version 5 have it. */
+  /** `Expiring/Put`. */
   EXPIRING_PUT: 5,
-  /**
-   * The request is a GetManyRequest, and the response a RangeResponse without `count`. Members of earlier releases than 0.4.0
-   * answer UNIMPLEMENTED.
-   */
+  /** The request is a GetManyRequest, and the response a RangeResponse without `count`. */
   GET_MANY: 6,
 } as const;
 export type OperationMethod = (typeof OperationMethod)[keyof typeof OperationMethod];
@@ -84,7 +81,6 @@ export const AwaitTurnRequest: MessageCodec<AwaitTurnRequest> = {
       needsTurn: base.needsTurn ?? undefined,
     };
   },
-  fromPartial: (base) => AwaitTurnRequest.create(base),
 };
 
 export type OperationBatch = {
@@ -149,7 +145,6 @@ export const OperationBatch: MessageCodec<OperationBatch> = {
       responseMaxBytes: base.responseMaxBytes ?? 0,
     };
   },
-  fromPartial: (base) => OperationBatch.create(base),
 };
 
 export type Operation = {
@@ -217,10 +212,9 @@ export const Operation: MessageCodec<Operation> = {
       predecessors: ifPresent(base.predecessors, Predecessors.create),
     };
   },
-  fromPartial: (base) => Operation.create(base),
 };
 
-/** Earlier writes of the same session. They need cluster version 5. */
+/** Earlier writes of the same session. */
 export type Predecessors = {
   sequences: number[];
 };
@@ -259,7 +253,6 @@ export const Predecessors: MessageCodec<Predecessors> = {
       sequences: base.sequences?.slice() ?? [],
     };
   },
-  fromPartial: (base) => Predecessors.create(base),
 };
 
 /**
@@ -298,7 +291,6 @@ export const GetManyRequest: MessageCodec<GetManyRequest> = {
       keys: base.keys?.slice() ?? [],
     };
   },
-  fromPartial: (base) => GetManyRequest.create(base),
 };
 
 /**
@@ -392,7 +384,6 @@ export const PutManyRequest: MessageCodec<PutManyRequest> = {
       predecessors: ifPresent(base.predecessors, Predecessors.create),
     };
   },
-  fromPartial: (base) => PutManyRequest.create(base),
 };
 
 export type PutManyResponse = {
@@ -447,7 +438,6 @@ export const PutManyResponse: MessageCodec<PutManyResponse> = {
       failures: base.failures?.map(PutFailure.create) ?? [],
     };
   },
-  fromPartial: (base) => PutManyResponse.create(base),
 };
 
 export type PutFailure = {
@@ -488,7 +478,6 @@ export const PutFailure: MessageCodec<PutFailure> = {
       failure: ifPresent(base.failure, OperationFailure.create),
     };
   },
-  fromPartial: (base) => PutFailure.create(base),
 };
 
 export type ResultBatch = {
@@ -522,7 +511,6 @@ export const ResultBatch: MessageCodec<ResultBatch> = {
       results: base.results?.map(OperationResult.create) ?? [],
     };
   },
-  fromPartial: (base) => ResultBatch.create(base),
 };
 
 export type OperationResult = {
@@ -569,7 +557,6 @@ export const OperationResult: MessageCodec<OperationResult> = {
       failure: ifPresent(base.failure, OperationFailure.create),
     };
   },
-  fromPartial: (base) => OperationResult.create(base),
 };
 
 export type OperationFailure = {
@@ -624,7 +611,6 @@ export const OperationFailure: MessageCodec<OperationFailure> = {
       operationIndex: base.operationIndex ?? undefined,
     };
   },
-  fromPartial: (base) => OperationFailure.create(base),
 };
 
 export const operationsService = {

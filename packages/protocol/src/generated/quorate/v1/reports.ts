@@ -29,7 +29,6 @@ export const RevisionTimesRequest: MessageCodec<RevisionTimesRequest> = {
     return {
     };
   },
-  fromPartial: (base) => RevisionTimesRequest.create(base),
 };
 
 export type RevisionTimesResponse = {
@@ -83,7 +82,6 @@ export const RevisionTimesResponse: MessageCodec<RevisionTimesResponse> = {
       memberId: ifPresent(base.memberId, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => RevisionTimesResponse.create(base),
 };
 
 /** A time during which a revision was the latest, in milliseconds since 1970. */
@@ -130,7 +128,6 @@ export const RevisionSpan: MessageCodec<RevisionSpan> = {
       untilMs: base.untilMs ?? 0,
     };
   },
-  fromPartial: (base) => RevisionSpan.create(base),
 };
 
 export type ClusterReportRequest = {
@@ -172,7 +169,6 @@ export const ClusterReportRequest: MessageCodec<ClusterReportRequest> = {
       withBackupSize: base.withBackupSize ?? undefined,
     };
   },
-  fromPartial: (base) => ClusterReportRequest.create(base),
 };
 
 export type ClusterReport = {
@@ -227,7 +223,6 @@ export const ClusterReport: MessageCodec<ClusterReport> = {
       backupSize: ifPresent(base.backupSize, BackupSize.create),
     };
   },
-  fromPartial: (base) => ClusterReport.create(base),
 };
 
 /** The snapshots and segments at the reporter's backup-url. A request starts a listing if one is due, and does not wait for it. */
@@ -283,7 +278,6 @@ export const BackupSize: MessageCodec<BackupSize> = {
       problem: base.problem ?? '',
     };
   },
-  fromPartial: (base) => BackupSize.create(base),
 };
 
 export type MemberReport = {
@@ -299,8 +293,6 @@ export type MemberReport = {
   state: MemberState | undefined;
   /** Why it did not answer. */
   problem: string;
-  /** It did not answer because its release makes no reports. It may be healthy. */
-  isOlderRelease: boolean;
 };
 
 export const MemberReport: MessageCodec<MemberReport> = {
@@ -317,13 +309,12 @@ export const MemberReport: MessageCodec<MemberReport> = {
     }
     if (message.state !== undefined) MemberState.encode(message.state, writer.uint32(58).fork()).join();
     if (message.problem !== '') writer.uint32(66).string(message.problem);
-    if (message.isOlderRelease) writer.uint32(72).bool(message.isOlderRelease);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: MemberReport = { id: 0n, name: '', peerUrls: [], clientUrls: [], isLearner: false, alarms: [], state: undefined, problem: '', isOlderRelease: false };
+    const message: MemberReport = { id: 0n, name: '', peerUrls: [], clientUrls: [], isLearner: false, alarms: [], state: undefined, problem: '' };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -354,9 +345,6 @@ export const MemberReport: MessageCodec<MemberReport> = {
         case 66:
           message.problem = reader.string();
           break;
-        case 72:
-          message.isOlderRelease = reader.bool();
-          break;
         default:
           reader.skip(tag);
       }
@@ -374,10 +362,8 @@ export const MemberReport: MessageCodec<MemberReport> = {
       alarms: base.alarms?.slice() ?? [],
       state: ifPresent(base.state, MemberState.create),
       problem: base.problem ?? '',
-      isOlderRelease: base.isOlderRelease ?? false,
     };
   },
-  fromPartial: (base) => MemberReport.create(base),
 };
 
 export type MemberState = {
@@ -415,6 +401,8 @@ export type MemberState = {
   settings?: Settings | undefined;
   /** The process that runs the member. */
   pid?: number | undefined;
+  /** Which earlier moments the backup has lost within its retention period. Absent if the member knows of none. */
+  backupLoss?: string | undefined;
 };
 
 export const MemberState: MessageCodec<MemberState> = {
@@ -434,18 +422,19 @@ export const MemberState: MessageCodec<MemberState> = {
     if (message.memoryBytes !== 0) writer.uint32(104).uint64(message.memoryBytes);
     for (const each of message.samples) Sample.encode(each, writer.uint32(114).fork()).join();
     if (message.certificatesUntilMs !== 0) writer.uint32(120).uint64(message.certificatesUntilMs);
-    for (const each of (message.plaintextUrls ?? [])) writer.uint32(130).string(each);
+    for (const each of message.plaintextUrls) writer.uint32(130).string(each);
     if (message.diskHungMs !== undefined) writer.uint32(136).uint64(message.diskHungMs);
     if (message.leaderPriority !== undefined) writer.uint32(144).int32(message.leaderPriority);
     if (message.backup !== undefined) BackupState.encode(message.backup, writer.uint32(154).fork()).join();
     if (message.settings !== undefined) Settings.encode(message.settings, writer.uint32(162).fork()).join();
     if (message.pid !== undefined) writer.uint32(168).uint32(message.pid);
+    if (message.backupLoss !== undefined) writer.uint32(178).string(message.backupLoss);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: MemberState = { version: '', uptimeMs: 0, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, sizeBytes: 0, sizeInUseBytes: 0, sizeMaxBytes: 0, diskFreeBytes: 0, diskTotalBytes: 0, memoryBytes: 0, samples: [], certificatesUntilMs: 0, plaintextUrls: [], diskHungMs: undefined, leaderPriority: undefined, backup: undefined, settings: undefined, pid: undefined };
+    const message: MemberState = { version: '', uptimeMs: 0, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, sizeBytes: 0, sizeInUseBytes: 0, sizeMaxBytes: 0, diskFreeBytes: 0, diskTotalBytes: 0, memoryBytes: 0, samples: [], certificatesUntilMs: 0, plaintextUrls: [], diskHungMs: undefined, leaderPriority: undefined, backup: undefined, settings: undefined, pid: undefined, backupLoss: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -512,6 +501,9 @@ export const MemberState: MessageCodec<MemberState> = {
         case 168:
           message.pid = reader.uint32();
           break;
+        case 178:
+          message.backupLoss = reader.string();
+          break;
         default:
           reader.skip(tag);
       }
@@ -542,9 +534,9 @@ export const MemberState: MessageCodec<MemberState> = {
       backup: ifPresent(base.backup, BackupState.create),
       settings: ifPresent(base.settings, Settings.create),
       pid: base.pid ?? undefined,
+      backupLoss: base.backupLoss ?? undefined,
     };
   },
-  fromPartial: (base) => MemberState.create(base),
 };
 
 /** The options that all members should share. They hold no secret. */
@@ -579,7 +571,6 @@ export const Settings: MessageCodec<Settings> = {
       options: base.options?.map(Setting.create) ?? [],
     };
   },
-  fromPartial: (base) => Settings.create(base),
 };
 
 export type Setting = {
@@ -628,7 +619,6 @@ export const Setting: MessageCodec<Setting> = {
       argument: base.argument ?? '',
     };
   },
-  fromPartial: (base) => Setting.create(base),
 };
 
 /** The continuous backup, as one member sees it. The writer knows best: the others look every minute. */
@@ -718,7 +708,6 @@ export const BackupState: MessageCodec<BackupState> = {
       isAgeExact: base.isAgeExact ?? undefined,
     };
   },
-  fromPartial: (base) => BackupState.create(base),
 };
 
 export type BackupMoment = {
@@ -759,7 +748,6 @@ export const BackupMoment: MessageCodec<BackupMoment> = {
       timeMs: base.timeMs ?? 0,
     };
   },
-  fromPartial: (base) => BackupMoment.create(base),
 };
 
 /** What a member did in about two seconds. */
@@ -841,7 +829,6 @@ export const Sample: MessageCodec<Sample> = {
       leader: ifPresent(base.leader, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => Sample.create(base),
 };
 
 export type Durations = {
@@ -888,7 +875,6 @@ export const Durations: MessageCodec<Durations> = {
       p99Us: base.p99Us ?? 0,
     };
   },
-  fromPartial: (base) => Durations.create(base),
 };
 
 export const reportsService = {
@@ -905,7 +891,7 @@ export const reportsService = {
       request: ClusterReportRequest,
       response: ClusterReport,
     },
-    /** Lists when revisions were the latest. Below cluster version 4, a member knows that only since it started. */
+    /** Lists when revisions were the latest. */
     revisionTimes: {
       path: '/quorate.v1.Reports/RevisionTimes',
       requestStream: false as const,

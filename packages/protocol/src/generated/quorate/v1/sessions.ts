@@ -39,7 +39,6 @@ export const OpenSessionRequest: MessageCodec<OpenSessionRequest> = {
       idleMs: base.idleMs ?? 0,
     };
   },
-  fromPartial: (base) => OpenSessionRequest.create(base),
 };
 
 export type OpenSessionResponse = {
@@ -86,7 +85,6 @@ export const OpenSessionResponse: MessageCodec<OpenSessionResponse> = {
       idleMs: base.idleMs ?? 0,
     };
   },
-  fromPartial: (base) => OpenSessionResponse.create(base),
 };
 
 export type CloseSessionRequest = {
@@ -120,7 +118,6 @@ export const CloseSessionRequest: MessageCodec<CloseSessionRequest> = {
       session: ifPresent(base.session, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => CloseSessionRequest.create(base),
 };
 
 export type CloseSessionResponse = {
@@ -154,7 +151,6 @@ export const CloseSessionResponse: MessageCodec<CloseSessionResponse> = {
       header: ifPresent(base.header, ResponseHeader.create),
     };
   },
-  fromPartial: (base) => CloseSessionResponse.create(base),
 };
 
 export type ListSessionsRequest = {
@@ -189,7 +185,6 @@ export const ListSessionsRequest: MessageCodec<ListSessionsRequest> = {
       limit: base.limit ?? 0,
     };
   },
-  fromPartial: (base) => ListSessionsRequest.create(base),
 };
 
 export type ListSessionsResponse = {
@@ -236,7 +231,6 @@ export const ListSessionsResponse: MessageCodec<ListSessionsResponse> = {
       sessions: base.sessions?.map(SessionSummary.create) ?? [],
     };
   },
-  fromPartial: (base) => ListSessionsResponse.create(base),
 };
 
 export type SessionSummary = {
@@ -299,7 +293,6 @@ export const SessionSummary: MessageCodec<SessionSummary> = {
       answerBytes: base.answerBytes ?? 0,
     };
   },
-  fromPartial: (base) => SessionSummary.create(base),
 };
 
 export const sessionsService = {

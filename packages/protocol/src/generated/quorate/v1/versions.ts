@@ -35,7 +35,6 @@ export const GetVersionsRequest: MessageCodec<GetVersionsRequest> = {
       linearizable: base.linearizable ?? false,
     };
   },
-  fromPartial: (base) => GetVersionsRequest.create(base),
 };
 
 export type GetVersionsResponse = {
@@ -44,7 +43,7 @@ export type GetVersionsResponse = {
   members: MemberVersions[];
   /** The option cluster-version-delay of the called member. That of the leader counts. */
   delayMs: number;
-  /** Whether the mode nilext is in force. Below the cluster version 3, whether the called member has that option. */
+  /** Whether the mode nilext is in force. */
   isNilext: boolean;
   /** The revision at which the cluster left version 4, if it has. It does not know the TTLs of keys that were deleted before. */
   version4EndRevision?: number | undefined;
@@ -97,7 +96,6 @@ export const GetVersionsResponse: MessageCodec<GetVersionsResponse> = {
       version4EndRevision: base.version4EndRevision ?? undefined,
     };
   },
-  fromPartial: (base) => GetVersionsResponse.create(base),
 };
 
 export type MemberVersions = {
@@ -159,7 +157,6 @@ export const MemberVersions: MessageCodec<MemberVersions> = {
       isHolding: base.isHolding ?? false,
     };
   },
-  fromPartial: (base) => MemberVersions.create(base),
 };
 
 export type RaiseVersionRequest = {
@@ -187,7 +184,6 @@ export const RaiseVersionRequest: MessageCodec<RaiseVersionRequest> = {
     return {
     };
   },
-  fromPartial: (base) => RaiseVersionRequest.create(base),
 };
 
 export type RaiseVersionResponse = {
@@ -221,7 +217,6 @@ export const RaiseVersionResponse: MessageCodec<RaiseVersionResponse> = {
       clusterVersion: base.clusterVersion ?? 0,
     };
   },
-  fromPartial: (base) => RaiseVersionResponse.create(base),
 };
 
 export const versionsService = {

@@ -1,4 +1,4 @@
-import type { SlowRequests } from '@quorate/api/internal';
+import type { SlowRequests } from '@quorate/api';
 import type { Clock } from '@quorate/replica';
 import { SystemClock } from '../../../platform/system-clock.ts';
 import { Listener } from '../../../network/listen/listener.ts';

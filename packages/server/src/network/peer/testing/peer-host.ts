@@ -1,8 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { RecordingLogger } from '@quorate/api/testing';
-import type { LogIndex, MemberId, Message } from '@quorate/raft';
-import { toLogIndex, toMemberId } from '@quorate/raft';
+import { type LogIndex, type MemberId, type Message, toLogIndex, toMemberId } from '@quorate/raft';
 import {
   type Clock,
   type PeerEvents,

@@ -2,7 +2,6 @@
 import { BinaryReader } from '../../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../../wire/binary-writer.ts';
 import { type MessageCodec } from '../../../../wire/message-codec.ts';
-import { definitionOf } from '../../../../deprecated.ts';
 
 export type HealthCheckRequest = {
   /** The full name of a service; empty means the server as a whole. */
@@ -36,7 +35,6 @@ export const HealthCheckRequest: MessageCodec<HealthCheckRequest> = {
       service: base.service ?? '',
     };
   },
-  fromPartial: (base) => HealthCheckRequest.create(base),
 };
 
 export const HealthCheckResponse_ServingStatus = {
@@ -85,7 +83,6 @@ export const HealthCheckResponse: MessageCodec<HealthCheckResponse> = {
       status: base.status ?? 0,
     };
   },
-  fromPartial: (base) => HealthCheckResponse.create(base),
 };
 
 export const healthService = {
@@ -108,8 +105,3 @@ export const healthService = {
     },
   },
 };
-
-/** @deprecated Use `healthService`. */
-export const HealthDefinition = /* @__PURE__ */ definitionOf(healthService);
-/** @deprecated Use `typeof healthService`. */
-export type HealthDefinition = typeof HealthDefinition;

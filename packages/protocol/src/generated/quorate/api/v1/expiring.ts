@@ -2,7 +2,6 @@
 import { BinaryReader } from '../../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../../wire/binary-writer.ts';
 import { type MessageCodec, ifPresent, noBytes } from '../../../../wire/message-codec.ts';
-import { definitionOf } from '../../../../deprecated.ts';
 import { ResponseHeader } from '../../../etcdserverpb/header.ts';
 import { KeyValue } from '../../../mvccpb/kv.ts';
 
@@ -66,7 +65,6 @@ export const ExpiringPutRequest: MessageCodec<ExpiringPutRequest> = {
       prevKv: base.prevKv ?? false,
     };
   },
-  fromPartial: (base) => ExpiringPutRequest.create(base),
 };
 
 export type ExpiringPutResponse = {
@@ -119,7 +117,6 @@ export const ExpiringPutResponse: MessageCodec<ExpiringPutResponse> = {
       prevKv: ifPresent(base.prevKv, KeyValue.create),
     };
   },
-  fromPartial: (base) => ExpiringPutResponse.create(base),
 };
 
 export const expiringService = {
@@ -135,8 +132,3 @@ export const expiringService = {
     },
   },
 };
-
-/** @deprecated Use `expiringService`. */
-export const ExpiringDefinition = /* @__PURE__ */ definitionOf(expiringService);
-/** @deprecated Use `typeof expiringService`. */
-export type ExpiringDefinition = typeof ExpiringDefinition;

@@ -1,7 +1,7 @@
 // Code generated from quorate/command/v1/command.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../../wire/binary-writer.ts';
-import { type MessageCodec, createCase, ifPresent } from '../../../../wire/message-codec.ts';
+import { type MessageCodec, createCase, ifPresent, noBytes } from '../../../../wire/message-codec.ts';
 import { CompactionRequest, DeleteRangeRequest, PutRequest, TxnRequest } from '../../../etcdserverpb/kv.ts';
 import { LeaseGrantRequest } from '../../../etcdserverpb/lease.ts';
 import { Predecessors, PutManyRequest } from '../../v1/operations.ts';
@@ -36,6 +36,7 @@ export type Command = {
     | { $case: 'markTimes'; markTimes: MarkTimes }
     | { $case: 'startTerm'; startTerm: TermStart }
     | { $case: 'reportStale'; reportStale: StaleReport }
+    | { $case: 'quotaChange'; quotaChange: QuotaChange }
     | undefined;
   /** Absent if the client has no session. Never set for a batch or `put_many`, whose writes have their own. */
   session: SessionStamp | undefined;
@@ -129,6 +130,9 @@ export const Command: MessageCodec<Command> = {
       case 'reportStale':
         StaleReport.encode(message.body.reportStale, writer.uint32(258).fork()).join();
         break;
+      case 'quotaChange':
+        QuotaChange.encode(message.body.quotaChange, writer.uint32(266).fork()).join();
+        break;
     }
     if (message.session !== undefined) SessionStamp.encode(message.session, writer.uint32(170).fork()).join();
     if (message.author !== undefined) Author.encode(message.author, writer.uint32(178).fork()).join();
@@ -215,6 +219,9 @@ export const Command: MessageCodec<Command> = {
         case 258:
           message.body = { $case: 'reportStale', reportStale: StaleReport.decode(reader, reader.uint32()) };
           break;
+        case 266:
+          message.body = { $case: 'quotaChange', quotaChange: QuotaChange.decode(reader, reader.uint32()) };
+          break;
         case 170:
           message.session = SessionStamp.decode(reader, reader.uint32());
           break;
@@ -246,7 +253,7 @@ export const Command: MessageCodec<Command> = {
   create(base = {}) {
     return {
       requestId: ifPresent(base.requestId, RequestId.create),
-      body: createCase(base.body, { put: PutRequest.create, deleteRange: DeleteRangeRequest.create, txn: TxnRequest.create, compaction: CompactionRequest.create, publishMember: PublishMember.create, leaseGrant: LeaseGrantRequest.create, leaseRevoke: RevokeLease.create, leaseCheckpoint: CheckpointLeases.create, putWithTtl: PutWithTtl.create, openSession: OpenSession.create, closeSession: CloseSession.create, advanceSessionClock: AdvanceSessionClock.create, writeBatch: WriteBatch.create, authChange: AuthChange.create, putMany: PutManyRequest.create, raiseVersion: RaiseVersion.create, expireLeases: ExpireLeases.create, switchNilext: SwitchNilext.create, alarm: AlarmRequest.create, markTimes: MarkTimes.create, startTerm: TermStart.create, reportStale: StaleReport.create }),
+      body: createCase(base.body, { put: PutRequest.create, deleteRange: DeleteRangeRequest.create, txn: TxnRequest.create, compaction: CompactionRequest.create, publishMember: PublishMember.create, leaseGrant: LeaseGrantRequest.create, leaseRevoke: RevokeLease.create, leaseCheckpoint: CheckpointLeases.create, putWithTtl: PutWithTtl.create, openSession: OpenSession.create, closeSession: CloseSession.create, advanceSessionClock: AdvanceSessionClock.create, writeBatch: WriteBatch.create, authChange: AuthChange.create, putMany: PutManyRequest.create, raiseVersion: RaiseVersion.create, expireLeases: ExpireLeases.create, switchNilext: SwitchNilext.create, alarm: AlarmRequest.create, markTimes: MarkTimes.create, startTerm: TermStart.create, reportStale: StaleReport.create, quotaChange: QuotaChange.create }),
       session: ifPresent(base.session, SessionStamp.create),
       author: ifPresent(base.author, Author.create),
       byMember: base.byMember ?? false,
@@ -256,7 +263,6 @@ export const Command: MessageCodec<Command> = {
       isFirstTimestamp: base.isFirstTimestamp ?? undefined,
     };
   },
-  fromPartial: (base) => Command.create(base),
 };
 
 /** The user in whose name a command is executed. Every member checks the user's permissions when it applies the command. */
@@ -298,7 +304,6 @@ export const Author: MessageCodec<Author> = {
       revision: base.revision ?? 0,
     };
   },
-  fromPartial: (base) => Author.create(base),
 };
 
 /** A change of users, roles or permissions. Passwords are always hashed before this. */
@@ -417,7 +422,6 @@ export const AuthChange: MessageCodec<AuthChange> = {
       change: createCase(base.change, { enable: AuthEnableRequest.create, disable: AuthDisableRequest.create, userAdd: AuthUserAddRequest.create, userDelete: AuthUserDeleteRequest.create, userChangePassword: AuthUserChangePasswordRequest.create, userGrantRole: AuthUserGrantRoleRequest.create, userRevokeRole: AuthUserRevokeRoleRequest.create, roleAdd: AuthRoleAddRequest.create, roleDelete: AuthRoleDeleteRequest.create, roleGrantPermission: AuthRoleGrantPermissionRequest.create, roleRevokePermission: AuthRoleRevokePermissionRequest.create }),
     };
   },
-  fromPartial: (base) => AuthChange.create(base),
 };
 
 /** Identifies a command, so that the member that proposed it can answer its client. */
@@ -459,7 +463,6 @@ export const RequestId: MessageCodec<RequestId> = {
       sequence: base.sequence ?? 0,
     };
   },
-  fromPartial: (base) => RequestId.create(base),
 };
 
 /** A member publishes its name and its client URLs. */
@@ -506,7 +509,6 @@ export const PublishMember: MessageCodec<PublishMember> = {
       clientUrls: base.clientUrls?.slice() ?? [],
     };
   },
-  fromPartial: (base) => PublishMember.create(base),
 };
 
 /** Raises the cluster version. The leader proposes it when every member understands that version. */
@@ -562,7 +564,6 @@ export const RaiseVersion: MessageCodec<RaiseVersion> = {
       historyStart: ifPresent(base.historyStart, HistoryStart.create),
     };
   },
-  fromPartial: (base) => RaiseVersion.create(base),
 };
 
 /** Gives a history its id. A restored or recovered cluster inherits that of its source, which does not count for it. */
@@ -611,7 +612,6 @@ export const HistoryStart: MessageCodec<HistoryStart> = {
       index: base.index ?? 0,
     };
   },
-  fromPartial: (base) => HistoryStart.create(base),
 };
 
 /** The first entry of a leader's term. Copies of a cluster elect leaders with the same terms, but never with the same ids. */
@@ -667,7 +667,6 @@ export const TermStart: MessageCodec<TermStart> = {
       revision: base.revision ?? undefined,
     };
   },
-  fromPartial: (base) => TermStart.create(base),
 };
 
 /** The latest terms of a log, the oldest first. */
@@ -709,7 +708,6 @@ export const Lineage: MessageCodec<Lineage> = {
       isPartial: base.isPartial ?? false,
     };
   },
-  fromPartial: (base) => Lineage.create(base),
 };
 
 /** Proof that the cluster lacks acknowledged writes. It raises the alarm STALE, unless the cluster has had this report before. */
@@ -759,7 +757,6 @@ export const StaleReport: MessageCodec<StaleReport> = {
       description: base.description ?? '',
     };
   },
-  fromPartial: (base) => StaleReport.create(base),
 };
 
 export type StaleReports = {
@@ -793,7 +790,6 @@ export const StaleReports: MessageCodec<StaleReports> = {
       reports: base.reports?.map(StaleReport.create) ?? [],
     };
   },
-  fromPartial: (base) => StaleReports.create(base),
 };
 
 /** Says when revisions were the latest, the oldest first. Only a leader appends it, after revisions that have no mark yet. */
@@ -828,7 +824,6 @@ export const MarkTimes: MessageCodec<MarkTimes> = {
       marks: base.marks?.map(TimeMark.create) ?? [],
     };
   },
-  fromPartial: (base) => MarkTimes.create(base),
 };
 
 /** At this time, this revision was the latest. */
@@ -870,7 +865,6 @@ export const TimeMark: MessageCodec<TimeMark> = {
       dateMs: base.dateMs ?? 0,
     };
   },
-  fromPartial: (base) => TimeMark.create(base),
 };
 
 /** Turns nilext writes on or off. Only a leader appends it, after the writes that it has recovered. */
@@ -905,7 +899,6 @@ export const SwitchNilext: MessageCodec<SwitchNilext> = {
       isOn: base.isOn ?? false,
     };
   },
-  fromPartial: (base) => SwitchNilext.create(base),
 };
 
 /** Ends a lease and deletes its keys, in one revision. */
@@ -950,7 +943,6 @@ export const RevokeLease: MessageCodec<RevokeLease> = {
       expiredInTerm: base.expiredInTerm ?? 0,
     };
   },
-  fromPartial: (base) => RevokeLease.create(base),
 };
 
 /** Ends leases in this order, each in a revision of its own like a RevokeLease. Skips those that do not exist. */
@@ -999,7 +991,6 @@ export const ExpireLeases: MessageCodec<ExpireLeases> = {
       ids: base.ids?.map(BigInt) ?? [],
     };
   },
-  fromPartial: (base) => ExpireLeases.create(base),
 };
 
 /** The remaining times of leases, so that a new leader need not give them their full TTL. */
@@ -1041,7 +1032,6 @@ export const CheckpointLeases: MessageCodec<CheckpointLeases> = {
       leases: base.leases?.map(RemainingTime.create) ?? [],
     };
   },
-  fromPartial: (base) => CheckpointLeases.create(base),
 };
 
 export type RemainingTime = {
@@ -1082,7 +1072,6 @@ export const RemainingTime: MessageCodec<RemainingTime> = {
       remainingMs: base.remainingMs ?? 0,
     };
   },
-  fromPartial: (base) => RemainingTime.create(base),
 };
 
 /** Grants the lease in the put, and puts the key. */
@@ -1124,7 +1113,6 @@ export const PutWithTtl: MessageCodec<PutWithTtl> = {
       ttl: base.ttl ?? 0,
     };
   },
-  fromPartial: (base) => PutWithTtl.create(base),
 };
 
 /** The place of a write among those of its client, by which a repeated write is recognized (dissertation, section 6.3). */
@@ -1190,7 +1178,6 @@ export const SessionStamp: MessageCodec<SessionStamp> = {
       predecessors: ifPresent(base.predecessors, Predecessors.create),
     };
   },
-  fromPartial: (base) => SessionStamp.create(base),
 };
 
 /** Begins a client's session. The proposing member has chosen the id. */
@@ -1232,7 +1219,6 @@ export const OpenSession: MessageCodec<OpenSession> = {
       idleMs: base.idleMs ?? 0,
     };
   },
-  fromPartial: (base) => OpenSession.create(base),
 };
 
 export type CloseSession = {
@@ -1266,7 +1252,6 @@ export const CloseSession: MessageCodec<CloseSession> = {
       id: ifPresent(base.id, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => CloseSession.create(base),
 };
 
 /** The time by which idle sessions end. The leader measures it. */
@@ -1309,7 +1294,66 @@ export const AdvanceSessionClock: MessageCodec<AdvanceSessionClock> = {
       toMs: base.toMs ?? 0,
     };
   },
-  fromPartial: (base) => AdvanceSessionClock.create(base),
+};
+
+/** Sets or removes the quota of a prefix. Unless it removes, it also takes a step of the quota's first count. */
+export type QuotaChange = {
+  prefix: Uint8Array;
+  /** Absent if there is no such limit. */
+  maxBytes?: number | undefined;
+  maxKeys?: number | undefined;
+  removes: boolean;
+  /** The limits stay as they are. The leader proposes this until the first count has ended. */
+  onlyCounts: boolean;
+};
+
+export const QuotaChange: MessageCodec<QuotaChange> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.prefix.length > 0) writer.uint32(10).bytes(message.prefix);
+    if (message.maxBytes !== undefined) writer.uint32(16).uint64(message.maxBytes);
+    if (message.maxKeys !== undefined) writer.uint32(24).uint64(message.maxKeys);
+    if (message.removes) writer.uint32(32).bool(message.removes);
+    if (message.onlyCounts) writer.uint32(40).bool(message.onlyCounts);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: QuotaChange = { prefix: noBytes, maxBytes: undefined, maxKeys: undefined, removes: false, onlyCounts: false };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.prefix = reader.bytes();
+          break;
+        case 16:
+          message.maxBytes = reader.uint64Number();
+          break;
+        case 24:
+          message.maxKeys = reader.uint64Number();
+          break;
+        case 32:
+          message.removes = reader.bool();
+          break;
+        case 40:
+          message.onlyCounts = reader.bool();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      prefix: base.prefix ?? noBytes,
+      maxBytes: base.maxBytes ?? undefined,
+      maxKeys: base.maxKeys ?? undefined,
+      removes: base.removes ?? false,
+      onlyCounts: base.onlyCounts ?? false,
+    };
+  },
 };
 
 /** Writes of one or several clients. Each is executed by itself, in this order, as if it had an entry of its own. */
@@ -1351,7 +1395,6 @@ export const WriteBatch: MessageCodec<WriteBatch> = {
       isAcknowledged: base.isAcknowledged ?? false,
     };
   },
-  fromPartial: (base) => WriteBatch.create(base),
 };
 
 export type BatchedWrite = {
@@ -1417,7 +1460,6 @@ export const BatchedWrite: MessageCodec<BatchedWrite> = {
       author: ifPresent(base.author, Author.create),
     };
   },
-  fromPartial: (base) => BatchedWrite.create(base),
 };
 
 /**
@@ -1463,7 +1505,6 @@ export const DurableWrite: MessageCodec<DurableWrite> = {
       timestamp: base.timestamp ?? 0,
     };
   },
-  fromPartial: (base) => DurableWrite.create(base),
 };
 
 export type DurableWrites = {
@@ -1497,5 +1538,4 @@ export const DurableWrites: MessageCodec<DurableWrites> = {
       writes: base.writes?.map(DurableWrite.create) ?? [],
     };
   },
-  fromPartial: (base) => DurableWrites.create(base),
 };

@@ -2,7 +2,6 @@
 import { BinaryReader } from '../../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../../wire/binary-writer.ts';
 import { type MessageCodec, ifPresent } from '../../../../wire/message-codec.ts';
-import { definitionOf } from '../../../../deprecated.ts';
 import { BackupState, Settings } from '../../v1/reports.ts';
 
 export type ReleaseRequest = {
@@ -30,7 +29,6 @@ export const ReleaseRequest: MessageCodec<ReleaseRequest> = {
     return {
     };
   },
-  fromPartial: (base) => ReleaseRequest.create(base),
 };
 
 export type ReleaseResponse = {
@@ -65,7 +63,6 @@ export const ReleaseResponse: MessageCodec<ReleaseResponse> = {
       version: base.version ?? '',
     };
   },
-  fromPartial: (base) => ReleaseResponse.create(base),
 };
 
 export type DiagnoseRequest = {
@@ -93,7 +90,6 @@ export const DiagnoseRequest: MessageCodec<DiagnoseRequest> = {
     return {
     };
   },
-  fromPartial: (base) => DiagnoseRequest.create(base),
 };
 
 export type DiagnoseResponse = {
@@ -121,7 +117,7 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
     if (message.version !== '') writer.uint32(18).string(message.version);
     if (message.disk !== undefined) Disk.encode(message.disk, writer.uint32(26).fork()).join();
     for (const each of message.peers) Peer.encode(each, writer.uint32(34).fork()).join();
-    for (const each of (message.plaintextUrls ?? [])) writer.uint32(42).string(each);
+    for (const each of message.plaintextUrls) writer.uint32(42).string(each);
     if (message.leaderPriority !== undefined) writer.uint32(48).int32(message.leaderPriority);
     if (message.backup !== undefined) BackupState.encode(message.backup, writer.uint32(58).fork()).join();
     if (message.history !== undefined) History.encode(message.history, writer.uint32(66).fork()).join();
@@ -192,7 +188,6 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
       backupChain: base.backupChain ?? undefined,
     };
   },
-  fromPartial: (base) => DiagnoseResponse.create(base),
 };
 
 /** What the member itself finds wrong. */
@@ -227,7 +222,6 @@ export const Concerns: MessageCodec<Concerns> = {
       found: base.found?.map(Concern.create) ?? [],
     };
   },
-  fromPartial: (base) => Concerns.create(base),
 };
 
 export type Concern = {
@@ -281,7 +275,6 @@ export const Concern: MessageCodec<Concern> = {
       advice: base.advice ?? '',
     };
   },
-  fromPartial: (base) => Concern.create(base),
 };
 
 /** The history of the store, and what the member keeps of it while it leads. */
@@ -347,7 +340,6 @@ export const History: MessageCodec<History> = {
       reachMs: base.reachMs ?? undefined,
     };
   },
-  fromPartial: (base) => History.create(base),
 };
 
 /** The disk with the data directory. */
@@ -415,7 +407,6 @@ export const Disk: MessageCodec<Disk> = {
       problem: base.problem ?? '',
     };
   },
-  fromPartial: (base) => Disk.create(base),
 };
 
 export type Peer = {
@@ -476,7 +467,6 @@ export const Peer: MessageCodec<Peer> = {
       version: base.version ?? '',
     };
   },
-  fromPartial: (base) => Peer.create(base),
 };
 
 export const diagnosticsService = {
@@ -500,8 +490,3 @@ export const diagnosticsService = {
     },
   },
 };
-
-/** @deprecated Use `diagnosticsService`. */
-export const DiagnosticsDefinition = /* @__PURE__ */ definitionOf(diagnosticsService);
-/** @deprecated Use `typeof diagnosticsService`. */
-export type DiagnosticsDefinition = typeof DiagnosticsDefinition;

@@ -114,7 +114,6 @@ export const Hello: MessageCodec<Hello> = {
       history: ifPresent(base.history, HistoryClaim.create),
     };
   },
-  fromPartial: (base) => Hello.create(base),
 };
 
 /** What a member knows of the id of its history. */
@@ -185,7 +184,6 @@ export const HistoryClaim: MessageCodec<HistoryClaim> = {
       revision: base.revision ?? undefined,
     };
   },
-  fromPartial: (base) => HistoryClaim.create(base),
 };
 
 export const HelloReply_Status = {
@@ -318,7 +316,6 @@ export const HelloReply: MessageCodec<HelloReply> = {
       history: ifPresent(base.history, HistoryClaim.create),
     };
   },
-  fromPartial: (base) => HelloReply.create(base),
 };
 
 /**
@@ -383,7 +380,6 @@ export const Inquiry: MessageCodec<Inquiry> = {
       application: ifPresent(base.application, Application.create),
     };
   },
-  fromPartial: (base) => Inquiry.create(base),
 };
 
 /** A process that holds the cluster secret and has no usable data asks to become a new member. */
@@ -444,7 +440,6 @@ export const Application: MessageCodec<Application> = {
       applicant: ifPresent(base.applicant, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => Application.create(base),
 };
 
 export type InquiryReply = {
@@ -576,7 +571,6 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
       tokenHash: ifPresent(base.tokenHash, BigInt),
     };
   },
-  fromPartial: (base) => InquiryReply.create(base),
 };
 
 export type Restoration = {
@@ -631,7 +625,6 @@ export const Restoration: MessageCodec<Restoration> = {
       startRevision: base.startRevision ?? undefined,
     };
   },
-  fromPartial: (base) => Restoration.create(base),
 };
 
 /** A request to a peer. The answer to an unknown request is a Refusal. */
@@ -770,7 +763,6 @@ export const Call: MessageCodec<Call> = {
       history: ifPresent(base.history, HistoryClaim.create),
     };
   },
-  fromPartial: (base) => Call.create(base),
 };
 
 export type Answer = {
@@ -907,7 +899,6 @@ export const Answer: MessageCodec<Answer> = {
       response: createCase(base.response, { refusal: Refusal.create, ping: PingResponse.create, snapshotOpen: SnapshotOpenResponse.create, snapshotRead: SnapshotReadResponse.create, digest: DigestResponse.create, changeMembership: ChangeMembershipResponse.create, transferLeadership: TransferLeadershipResponse.create, raiseVersion: RaiseVersionResponse.create, condition: ConditionResponse.create, renewLease: RenewLeaseResponse.create, leaseRemaining: LeaseRemainingResponse.create, leaseTimes: LeaseTimesResponse.create, durabilityLog: DurabilityLogResponse.create, report: MemberState.create }),
     };
   },
-  fromPartial: (base) => Answer.create(base),
 };
 
 /** The receiver has not executed the request. */
@@ -948,7 +939,6 @@ export const Refusal: MessageCodec<Refusal> = {
       message: base.message ?? '',
     };
   },
-  fromPartial: (base) => Refusal.create(base),
 };
 
 export type PingRequest = {
@@ -976,7 +966,6 @@ export const PingRequest: MessageCodec<PingRequest> = {
     return {
     };
   },
-  fromPartial: (base) => PingRequest.create(base),
 };
 
 /** Asks the leader to make all of the changes or none. */
@@ -1011,7 +1000,6 @@ export const ChangeMembershipRequest: MessageCodec<ChangeMembershipRequest> = {
       changes: base.changes?.map(MembershipChange.create) ?? [],
     };
   },
-  fromPartial: (base) => ChangeMembershipRequest.create(base),
 };
 
 export type MembershipChange_Add = {
@@ -1057,7 +1045,6 @@ export const MembershipChange_Add: MessageCodec<MembershipChange_Add> = {
       becomesVoter: base.becomesVoter ?? false,
     };
   },
-  fromPartial: (base) => MembershipChange_Add.create(base),
 };
 
 export type MembershipChange_UpdatePeerUrls = {
@@ -1097,7 +1084,6 @@ export const MembershipChange_UpdatePeerUrls: MessageCodec<MembershipChange_Upda
       peerUrls: base.peerUrls?.slice() ?? [],
     };
   },
-  fromPartial: (base) => MembershipChange_UpdatePeerUrls.create(base),
 };
 
 export type MembershipChange = {
@@ -1158,7 +1144,6 @@ export const MembershipChange: MessageCodec<MembershipChange> = {
       kind: createCase(base.kind, { add: MembershipChange_Add.create, remove: BigInt, updatePeerUrls: MembershipChange_UpdatePeerUrls.create, promote: BigInt }),
     };
   },
-  fromPartial: (base) => MembershipChange.create(base),
 };
 
 export type ChangeMembershipResponse = {
@@ -1206,7 +1191,6 @@ export const ChangeMembershipResponse: MessageCodec<ChangeMembershipResponse> = 
       configuration: ifPresent(base.configuration, Configuration.create),
     };
   },
-  fromPartial: (base) => ChangeMembershipResponse.create(base),
 };
 
 /** Asks the leader to hand leadership over to a voter. It answers when that member leads. */
@@ -1241,7 +1225,6 @@ export const TransferLeadershipRequest: MessageCodec<TransferLeadershipRequest> 
       to: ifPresent(base.to, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => TransferLeadershipRequest.create(base),
 };
 
 export type TransferLeadershipResponse = {
@@ -1269,12 +1252,14 @@ export const TransferLeadershipResponse: MessageCodec<TransferLeadershipResponse
     return {
     };
   },
-  fromPartial: (base) => TransferLeadershipResponse.create(base),
 };
 
 /** Asks the leader to raise the cluster version. It answers when it has applied that. */
 export type RaiseVersionRequest = {
-  /** The leader does nothing, and does not refuse, unless the cluster is new and no member holds the version back. */
+  /**
+   * The sender is about to serve. The leader raises a version below 6 to 6, and that of a new cluster to the highest
+   * unless a member holds it back. A leader of 1.x does only the latter, and never refuses.
+   */
   onlyIfNew: boolean;
 };
 
@@ -1305,7 +1290,6 @@ export const RaiseVersionRequest: MessageCodec<RaiseVersionRequest> = {
       onlyIfNew: base.onlyIfNew ?? false,
     };
   },
-  fromPartial: (base) => RaiseVersionRequest.create(base),
 };
 
 export type RaiseVersionResponse = {
@@ -1333,7 +1317,6 @@ export const RaiseVersionResponse: MessageCodec<RaiseVersionResponse> = {
     return {
     };
   },
-  fromPartial: (base) => RaiseVersionResponse.create(base),
 };
 
 /** Asks how well the peer could lead. */
@@ -1362,7 +1345,6 @@ export const ConditionRequest: MessageCodec<ConditionRequest> = {
     return {
     };
   },
-  fromPartial: (base) => ConditionRequest.create(base),
 };
 
 export type ConditionResponse = {
@@ -1411,7 +1393,6 @@ export const ConditionResponse: MessageCodec<ConditionResponse> = {
       declines: base.declines ?? false,
     };
   },
-  fromPartial: (base) => ConditionResponse.create(base),
 };
 
 export type PingResponse = {
@@ -1466,7 +1447,6 @@ export const PingResponse: MessageCodec<PingResponse> = {
       holdsClusterVersion: base.holdsClusterVersion ?? undefined,
     };
   },
-  fromPartial: (base) => PingResponse.create(base),
 };
 
 /** Asks for the checksum of the records between two positions, in a store that is compacted at a revision. */
@@ -1474,7 +1454,7 @@ export type DigestRequest = {
   firstPosition: number;
   lastPosition: number;
   compactedRevision: number;
-  /** The caller knows `tail_crc`. One that does not gets no answer if the two checksums differ. */
+  /** Always true. Without it, a member of 1.x gives no answer if the two checksums differ. */
   knowsTail: boolean;
   /** The caller had these records at this log index. A member that has applied it answers even if it has fewer. */
   appliedIndex?: number | undefined;
@@ -1527,7 +1507,6 @@ export const DigestRequest: MessageCodec<DigestRequest> = {
       appliedIndex: base.appliedIndex ?? undefined,
     };
   },
-  fromPartial: (base) => DigestRequest.create(base),
 };
 
 export type DigestResponse_Digest = {
@@ -1574,7 +1553,6 @@ export const DigestResponse_Digest: MessageCodec<DigestResponse_Digest> = {
       tailCrc: base.tailCrc ?? undefined,
     };
   },
-  fromPartial: (base) => DigestResponse_Digest.create(base),
 };
 
 export type DigestResponse_Counters = {
@@ -1626,13 +1604,12 @@ export const DigestResponse_Counters: MessageCodec<DigestResponse_Counters> = {
       nextPosition: base.nextPosition ?? 0,
     };
   },
-  fromPartial: (base) => DigestResponse_Counters.create(base),
 };
 
 export type DigestResponse = {
   /** Absent if the answering member cannot compute it. */
   digest: DigestResponse_Digest | undefined;
-  /** Absent within an entry, during the installation of a snapshot, and from members of earlier releases. */
+  /** Absent within an entry and during the installation of a snapshot. */
   counters?: DigestResponse_Counters | undefined;
 };
 
@@ -1668,7 +1645,6 @@ export const DigestResponse: MessageCodec<DigestResponse> = {
       counters: ifPresent(base.counters, DigestResponse_Counters.create),
     };
   },
-  fromPartial: (base) => DigestResponse.create(base),
 };
 
 export type RenewLeaseRequest = {
@@ -1702,7 +1678,6 @@ export const RenewLeaseRequest: MessageCodec<RenewLeaseRequest> = {
       id: ifPresent(base.id, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => RenewLeaseRequest.create(base),
 };
 
 export type RenewLeaseResponse = {
@@ -1737,7 +1712,6 @@ export const RenewLeaseResponse: MessageCodec<RenewLeaseResponse> = {
       ttl: base.ttl ?? 0,
     };
   },
-  fromPartial: (base) => RenewLeaseResponse.create(base),
 };
 
 export type LeaseRemainingRequest = {
@@ -1771,7 +1745,6 @@ export const LeaseRemainingRequest: MessageCodec<LeaseRemainingRequest> = {
       id: ifPresent(base.id, BigInt) ?? 0n,
     };
   },
-  fromPartial: (base) => LeaseRemainingRequest.create(base),
 };
 
 export type LeaseRemainingResponse = {
@@ -1812,7 +1785,6 @@ export const LeaseRemainingResponse: MessageCodec<LeaseRemainingResponse> = {
       remainingMs: base.remainingMs ?? 0,
     };
   },
-  fromPartial: (base) => LeaseRemainingResponse.create(base),
 };
 
 /** Asks for the remaining times of these leases, and of so many of those that end soonest. */
@@ -1860,7 +1832,6 @@ export const LeaseTimesRequest: MessageCodec<LeaseTimesRequest> = {
       soonest: base.soonest ?? 0,
     };
   },
-  fromPartial: (base) => LeaseTimesRequest.create(base),
 };
 
 export type LeaseTimesResponse_LeaseTime = {
@@ -1900,7 +1871,6 @@ export const LeaseTimesResponse_LeaseTime: MessageCodec<LeaseTimesResponse_Lease
       remainingMs: base.remainingMs ?? 0,
     };
   },
-  fromPartial: (base) => LeaseTimesResponse_LeaseTime.create(base),
 };
 
 /** Leases that do not exist are missing. */
@@ -1935,7 +1905,6 @@ export const LeaseTimesResponse: MessageCodec<LeaseTimesResponse> = {
       times: base.times?.map(LeaseTimesResponse_LeaseTime.create) ?? [],
     };
   },
-  fromPartial: (base) => LeaseTimesResponse.create(base),
 };
 
 /**
@@ -1994,7 +1963,6 @@ export const DurabilityLogRequest: MessageCodec<DurabilityLogRequest> = {
       afterSequence: base.afterSequence ?? 0,
     };
   },
-  fromPartial: (base) => DurabilityLogRequest.create(base),
 };
 
 export type DurabilityLogResponse = {
@@ -2035,7 +2003,6 @@ export const DurabilityLogResponse: MessageCodec<DurabilityLogResponse> = {
       hasMore: base.hasMore ?? false,
     };
   },
-  fromPartial: (base) => DurabilityLogResponse.create(base),
 };
 
 /** Asks a member what it says about itself, with so many of its latest samples. */
@@ -2070,7 +2037,6 @@ export const ReportRequest: MessageCodec<ReportRequest> = {
       samples: base.samples ?? 0,
     };
   },
-  fromPartial: (base) => ReportRequest.create(base),
 };
 
 export type SnapshotOpenRequest = {
@@ -2112,7 +2078,6 @@ export const SnapshotOpenRequest: MessageCodec<SnapshotOpenRequest> = {
       takesDraft: base.takesDraft ?? false,
     };
   },
-  fromPartial: (base) => SnapshotOpenRequest.create(base),
 };
 
 export type SnapshotOpenResponse = {
@@ -2176,7 +2141,6 @@ export const SnapshotOpenResponse: MessageCodec<SnapshotOpenResponse> = {
       draft: base.draft ?? undefined,
     };
   },
-  fromPartial: (base) => SnapshotOpenResponse.create(base),
 };
 
 export type SnapshotReadRequest = {
@@ -2229,7 +2193,6 @@ export const SnapshotReadRequest: MessageCodec<SnapshotReadRequest> = {
       draft: base.draft ?? undefined,
     };
   },
-  fromPartial: (base) => SnapshotReadRequest.create(base),
 };
 
 export type SnapshotReadResponse = {
@@ -2263,7 +2226,6 @@ export const SnapshotReadResponse: MessageCodec<SnapshotReadResponse> = {
       data: base.data ?? noBytes,
     };
   },
-  fromPartial: (base) => SnapshotReadResponse.create(base),
 };
 
 export type Batch = {
@@ -2297,7 +2259,6 @@ export const Batch: MessageCodec<Batch> = {
       messages: base.messages?.map(Message.create) ?? [],
     };
   },
-  fromPartial: (base) => Batch.create(base),
 };
 
 /** One message of the consensus protocol. */
@@ -2467,7 +2428,6 @@ export const Message: MessageCodec<Message> = {
       receiverCommit: base.receiverCommit ?? undefined,
     };
   },
-  fromPartial: (base) => Message.create(base),
 };
 
 /** A request for a vote or a pre-vote. */
@@ -2515,7 +2475,6 @@ export const CampaignRequest: MessageCodec<CampaignRequest> = {
       leadershipTransfer: base.leadershipTransfer ?? false,
     };
   },
-  fromPartial: (base) => CampaignRequest.create(base),
 };
 
 export type CampaignResponse = {
@@ -2549,7 +2508,6 @@ export const CampaignResponse: MessageCodec<CampaignResponse> = {
       granted: base.granted ?? false,
     };
   },
-  fromPartial: (base) => CampaignResponse.create(base),
 };
 
 export type AppendRequest = {
@@ -2602,7 +2560,6 @@ export const AppendRequest: MessageCodec<AppendRequest> = {
       commit: base.commit ?? 0,
     };
   },
-  fromPartial: (base) => AppendRequest.create(base),
 };
 
 export type AppendResponse_Matched = {
@@ -2636,7 +2593,6 @@ export const AppendResponse_Matched: MessageCodec<AppendResponse_Matched> = {
       matchIndex: base.matchIndex ?? 0,
     };
   },
-  fromPartial: (base) => AppendResponse_Matched.create(base),
 };
 
 export type AppendResponse_Rejected = {
@@ -2682,7 +2638,6 @@ export const AppendResponse_Rejected: MessageCodec<AppendResponse_Rejected> = {
       hintTerm: base.hintTerm ?? 0,
     };
   },
-  fromPartial: (base) => AppendResponse_Rejected.create(base),
 };
 
 export type AppendResponse = {
@@ -2736,7 +2691,6 @@ export const AppendResponse: MessageCodec<AppendResponse> = {
       commitMayWait: base.commitMayWait ?? false,
     };
   },
-  fromPartial: (base) => AppendResponse.create(base),
 };
 
 export type HeartbeatRequest = {
@@ -2776,7 +2730,6 @@ export const HeartbeatRequest: MessageCodec<HeartbeatRequest> = {
       round: base.round ?? 0,
     };
   },
-  fromPartial: (base) => HeartbeatRequest.create(base),
 };
 
 export type HeartbeatResponse = {
@@ -2788,7 +2741,7 @@ export type HeartbeatResponse = {
 export const HeartbeatResponse: MessageCodec<HeartbeatResponse> = {
   encode(message, writer = new BinaryWriter()) {
     if (message.round !== 0) writer.uint32(8).uint64(message.round);
-    if ((message.promiseMs ?? 0) !== 0) writer.uint32(16).uint32((message.promiseMs ?? 0));
+    if (message.promiseMs !== 0) writer.uint32(16).uint32(message.promiseMs);
     return writer;
   },
   decode(input, length) {
@@ -2817,7 +2770,6 @@ export const HeartbeatResponse: MessageCodec<HeartbeatResponse> = {
       promiseMs: base.promiseMs ?? 0,
     };
   },
-  fromPartial: (base) => HeartbeatResponse.create(base),
 };
 
 export type SnapshotRequest = {
@@ -2851,7 +2803,6 @@ export const SnapshotRequest: MessageCodec<SnapshotRequest> = {
       snapshot: ifPresent(base.snapshot, SnapshotDescription.create),
     };
   },
-  fromPartial: (base) => SnapshotRequest.create(base),
 };
 
 export type SnapshotResponse = {
@@ -2885,7 +2836,6 @@ export const SnapshotResponse: MessageCodec<SnapshotResponse> = {
       matchIndex: base.matchIndex ?? 0,
     };
   },
-  fromPartial: (base) => SnapshotResponse.create(base),
 };
 
 export type TimeoutNow = {
@@ -2913,7 +2863,6 @@ export const TimeoutNow: MessageCodec<TimeoutNow> = {
     return {
     };
   },
-  fromPartial: (base) => TimeoutNow.create(base),
 };
 
 export type ForwardedProposals = {
@@ -2947,7 +2896,6 @@ export const ForwardedProposals: MessageCodec<ForwardedProposals> = {
       proposals: base.proposals?.map(Proposal.create) ?? [],
     };
   },
-  fromPartial: (base) => ForwardedProposals.create(base),
 };
 
 export type Proposal = {
@@ -2987,7 +2935,6 @@ export const Proposal: MessageCodec<Proposal> = {
       data: base.data ?? noBytes,
     };
   },
-  fromPartial: (base) => Proposal.create(base),
 };
 
 export type ProposalsRefused = {
@@ -3034,7 +2981,6 @@ export const ProposalsRefused: MessageCodec<ProposalsRefused> = {
       reason: base.reason ?? 0,
     };
   },
-  fromPartial: (base) => ProposalsRefused.create(base),
 };
 
 export type ForwardedRead = {
@@ -3068,7 +3014,6 @@ export const ForwardedRead: MessageCodec<ForwardedRead> = {
       id: base.id ?? 0,
     };
   },
-  fromPartial: (base) => ForwardedRead.create(base),
 };
 
 export type ForwardedReadResponse = {
@@ -3108,7 +3053,6 @@ export const ForwardedReadResponse: MessageCodec<ForwardedReadResponse> = {
       index: base.index ?? 0,
     };
   },
-  fromPartial: (base) => ForwardedReadResponse.create(base),
 };
 
 export type ForwardedReadRefused = {
@@ -3148,7 +3092,6 @@ export const ForwardedReadRefused: MessageCodec<ForwardedReadRefused> = {
       reason: base.reason ?? 0,
     };
   },
-  fromPartial: (base) => ForwardedReadRefused.create(base),
 };
 
 /** One entry of the log. Its index follows from its place. An entry without a payload is a no-op. */
@@ -3202,7 +3145,6 @@ export const Entry: MessageCodec<Entry> = {
       payload: createCase(base.payload, { configuration: Configuration.create }),
     };
   },
-  fromPartial: (base) => Entry.create(base),
 };
 
 /** Every list is sorted and free of duplicates. */
@@ -3289,7 +3231,6 @@ export const Configuration: MessageCodec<Configuration> = {
       addresses: base.addresses?.map(MemberAddress.create) ?? [],
     };
   },
-  fromPartial: (base) => Configuration.create(base),
 };
 
 export type MemberAddress = {
@@ -3342,7 +3283,6 @@ export const MemberAddress: MessageCodec<MemberAddress> = {
       becomesVoter: base.becomesVoter ?? false,
     };
   },
-  fromPartial: (base) => MemberAddress.create(base),
 };
 
 export type SnapshotDescription = {
@@ -3388,5 +3328,4 @@ export const SnapshotDescription: MessageCodec<SnapshotDescription> = {
       configuration: ifPresent(base.configuration, Configuration.create),
     };
   },
-  fromPartial: (base) => SnapshotDescription.create(base),
 };

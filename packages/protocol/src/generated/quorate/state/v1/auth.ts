@@ -42,7 +42,6 @@ export const AuthSettings: MessageCodec<AuthSettings> = {
       revision: base.revision ?? 0,
     };
   },
-  fromPartial: (base) => AuthSettings.create(base),
 };
 
 export type UserState = {
@@ -90,7 +89,6 @@ export const UserState: MessageCodec<UserState> = {
       sinceRevision: base.sinceRevision ?? 0,
     };
   },
-  fromPartial: (base) => UserState.create(base),
 };
 
 export type RoleState = {
@@ -124,5 +122,4 @@ export const RoleState: MessageCodec<RoleState> = {
       permissions: base.permissions?.map(Permission.create) ?? [],
     };
   },
-  fromPartial: (base) => RoleState.create(base),
 };

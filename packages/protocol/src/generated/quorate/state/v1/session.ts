@@ -57,7 +57,6 @@ export const SessionState: MessageCodec<SessionState> = {
       answers: base.answers?.map(KeptAnswer.create) ?? [],
     };
   },
-  fromPartial: (base) => SessionState.create(base),
 };
 
 /** The first answer to a write, for when the client repeats the write. It has no outcome if it was too large to be kept. */
@@ -79,6 +78,10 @@ export type KeptAnswer = {
     | { $case: 'refusal'; refusal: string }
     /** Users, roles or permissions were changed. Always true. */
     | { $case: 'authChange'; authChange: boolean }
+    /** The write was refused with `quota-exceeded`, because of the quota of this prefix. */
+    | { $case: 'exceededQuota'; exceededQuota: Uint8Array }
+    /** A quota was set or removed. The value says whether it existed before. */
+    | { $case: 'quotaChange'; quotaChange: boolean }
     | undefined;
 };
 
@@ -117,6 +120,12 @@ export const KeptAnswer: MessageCodec<KeptAnswer> = {
         break;
       case 'authChange':
         writer.uint32(104).bool(message.outcome.authChange);
+        break;
+      case 'exceededQuota':
+        writer.uint32(114).bytes(message.outcome.exceededQuota);
+        break;
+      case 'quotaChange':
+        writer.uint32(120).bool(message.outcome.quotaChange);
         break;
     }
     return writer;
@@ -167,6 +176,12 @@ export const KeptAnswer: MessageCodec<KeptAnswer> = {
         case 104:
           message.outcome = { $case: 'authChange', authChange: reader.bool() };
           break;
+        case 114:
+          message.outcome = { $case: 'exceededQuota', exceededQuota: reader.bytes() };
+          break;
+        case 120:
+          message.outcome = { $case: 'quotaChange', quotaChange: reader.bool() };
+          break;
         default:
           reader.skip(tag);
       }
@@ -182,7 +197,6 @@ export const KeptAnswer: MessageCodec<KeptAnswer> = {
       outcome: createCase(base.outcome, { put: PutResponse.create, deleteRange: DeleteRangeResponse.create, txn: TxnResponse.create, compaction: CompactionResponse.create, leaseGrant: LeaseGrantResponse.create, leaseRevoke: LeaseRevokeResponse.create, putWithTtl: GrantedPut.create, alarm: AlarmResponse.create }),
     };
   },
-  fromPartial: (base) => KeptAnswer.create(base),
 };
 
 export type GrantedPut = {
@@ -228,5 +242,4 @@ export const GrantedPut: MessageCodec<GrantedPut> = {
       ttl: base.ttl ?? 0,
     };
   },
-  fromPartial: (base) => GrantedPut.create(base),
 };

@@ -1,0 +1,30 @@
+import { settingDifferences } from '@quorate/text/findings';
+import { Check, type ExaminedMember, type Finding } from './examination.ts';
+
+/** Compares the options that matter for security, backups and limits. */
+export function checkSettings(members: readonly ExaminedMember[]): readonly Finding[] {
+  const check = new Check('settings');
+  const known = members.flatMap(({ name, diagnosis }) =>
+    diagnosis?.settings === undefined ? [] : { name, settings: diagnosis.settings },
+  );
+  if (known.length < 2) return [];
+  const differences = settingDifferences(known);
+  if (differences.length === 0) return [check.ok(`the same on ${known.map(({ name }) => name).join(', ')}`)];
+  return differences.map(({ text, advice }) => check.found('warning', text, advice));
+}
+
+/** Finds members for which the same `--backup-url` is another place than for the leader. */
+export function checkSharedBackup(members: readonly ExaminedMember[]): readonly Finding[] {
+  const writer = members.find(({ status }) => status?.isLeader === true);
+  const { backup, backupChain = '' } = writer?.diagnosis ?? {};
+  if (writer === undefined || !backup?.newest || backupChain === '') return [];
+  const advice =
+    'Mount the same folder on all hosts, or name the same S3 server. Otherwise each leader begins a backup of its own, which may be lost with its host.';
+  const text = `does not see the backup that ${writer.name} writes: ${backup.url} is not shared`;
+  return members
+    .filter(
+      ({ diagnosis }) =>
+        diagnosis?.backup?.url === backup.url && (diagnosis.backupChain ?? backupChain) !== backupChain,
+    )
+    .map(({ name }) => new Check('backup', name).found('failure', text, advice));
+}

@@ -1,0 +1,67 @@
+// These settings change the whole process. Only commands make them, because a member inside another program does not
+// own its process.
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { collectPassedDataWith } from '@quorate/storage';
+
+type Collect = NonNullable<typeof globalThis.gc>;
+
+/** V8 allows its heap half of a small machine or container. Below this, garbage would take what the memory budget needs. */
+const roomyHeapBytes = 1024 * 1024 * 1024;
+
+/** Call this before the member starts. */
+export function tuneHeapForRequests(): void {
+  // Requests survive collections while they wait for the disk. V8 would then create all later ones in its old generation,
+  // where only a full collection frees them.
+  setFlagsFromString('--no-allocation-site-pretenuring');
+  freePassedDataEarly();
+}
+
+/** For commands that stream much data. See `passedOn`. */
+export function freePassedDataEarly(): void {
+  let collect: Collect | null = null;
+  collectPassedDataWith(() => {
+    collect ??= findCollect();
+    collect({ type: 'minor' });
+  });
+}
+
+/**
+ * V8 optimizes a function after some thousand calls, and starts to count again whenever the function meets a new shape of
+ * object. Until then a write takes three times the CPU time, which at few requests lasts for minutes. A member runs
+ * the same code all its life, so that code is optimized early. Call this before the member starts.
+ */
+export function optimizeEarly(): void {
+  setFlagsFromString('--invocation-count-for-maglev=40');
+  setFlagsFromString('--minimum-invocations-after-ic-update=30');
+  // V8 then compiles hundreds of functions at once. Its threads would free the memory of these jobs only after the last
+  // one, and glibc would keep that memory.
+  setFlagsFromString('--no-maglev-destroy-on-background');
+}
+
+/**
+ * V8 begins a full collection when its old generation has less room than the young one has size. A busy member has a large
+ * young and a small old one, and would collect again and again. So the old one may grow to twice what has survived,
+ * unless memory is short.
+ * Call this after the member has started, so that the garbage of the start goes early.
+ */
+export function letHeapGrow(): void {
+  const isRoomy = getHeapStatistics().heap_size_limit >= roomyHeapBytes;
+  setFlagsFromString(`--heap-growing-percent=${isRoomy ? 100 : 25}`);
+  // On a busy machine, the thread that frees buffers falls behind the one that makes them.
+  if (!isRoomy) setFlagsFromString('--no-concurrent-array-buffer-sweeping');
+}
+
+/** Makes one full collection, so that the first requests do not wait for one. Call this after `letHeapGrow`. */
+export function collectStartGarbage(): void {
+  findCollect()();
+}
+
+/** V8 shows this function only to new contexts, and only with a flag. */
+function findCollect(): Collect {
+  if (globalThis.gc !== undefined) return globalThis.gc; // The process has the flag, and keeps it.
+  setFlagsFromString('--expose-gc');
+  const found = runInNewContext('gc') as Collect;
+  setFlagsFromString('--no-expose-gc');
+  return found;
+}

@@ -1,0 +1,52 @@
+import { quotasAround, quotaState } from '@quorate/text/findings';
+import { ApiError, unimplemented } from '../../api/api-error.ts';
+import type { Api } from '../../api/api.ts';
+import { usePolled } from '../../api/use-polled.ts';
+import { Notice } from '../../components/notice.tsx';
+import { type Column, Table } from '../../components/table.tsx';
+import { formatBytes, formatCount } from '../../components/units.ts';
+import { type Key, shownKey } from '../data/store/key.ts';
+import { addressOfPrefix, listQuotas, type Quota, toQuota } from './usage-api.ts';
+
+const shownMax = 30;
+
+const columns: readonly Column<Quota>[] = [
+  { title: 'Prefix', cell: ({ prefix }) => <a href={addressOfPrefix(prefix)}>{shownKey(prefix)}</a> },
+  { title: 'State', cell: (quota) => <strong>{quotaState(quota)}</strong> },
+  { title: 'Keys', isNumber: true, cell: ({ keys }) => formatCount(keys) },
+  {
+    title: 'Max keys',
+    isNumber: true,
+    cell: ({ maxKeys }) => (maxKeys === null ? '–' : formatCount(maxKeys)),
+  },
+  { title: 'Live', isNumber: true, cell: ({ bytes }) => formatBytes(bytes) },
+  {
+    title: 'Max live',
+    isNumber: true,
+    cell: ({ maxBytes }) => (maxBytes === null ? '–' : formatBytes(maxBytes)),
+  },
+];
+
+/** The quotas that limit keys below a prefix, the fullest first. Shows nothing if there are none, as below cluster version 7. */
+export function Quotas({ api, prefix }: { readonly api: Api; readonly prefix: Key }) {
+  const { value, error } = usePolled((signal) => api.call(listQuotas, {}, signal), null);
+  if (error instanceof ApiError && error.code === unimplemented) return null;
+  if (error !== null) return <Notice title="Cannot list the quotas" error={error} />;
+  const quotas = quotasAround((value?.quotas ?? []).map(toQuota), prefix, (quota) => quota.prefix);
+  if (quotas.length === 0) return null;
+  return (
+    <section class="usage-quotas">
+      <h2>Quotas</h2>
+      <Table
+        caption="Quotas"
+        columns={columns}
+        rows={quotas.slice(0, shownMax)}
+        keyOf={(quota) => quota.prefix}
+      />
+      <p>
+        {quotas.length > shownMax && `These are the fullest ${shownMax} of ${formatCount(quotas.length)}. `}
+        To change a limit, run <code>quorate quota set</code>.
+      </p>
+    </section>
+  );
+}

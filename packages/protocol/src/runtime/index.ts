@@ -1,0 +1,5 @@
+// `@quorate/protocol/runtime`: what lets the library run in bundlers, test runners and package managers. It needs Node.js.
+export { recognizeAcrossCopies } from './across-copies.ts';
+export { openFile } from './open-file.ts';
+export { importOnce } from './import-once.ts';
+export { startWorker } from './start-worker.ts';

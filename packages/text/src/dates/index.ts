@@ -1,0 +1,3 @@
+// `@quorate/text/dates`: reads dates as people and programs write them.
+export { parseAbsolute, parseEpoch, type Present } from './absolute-time.ts';
+export { dayMs, formatOffset, minuteMs, offsetAt } from './time-zone.ts';

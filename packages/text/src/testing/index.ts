@@ -1,0 +1,1 @@
+export { savedForms } from './saved-forms.ts';
