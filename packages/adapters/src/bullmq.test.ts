@@ -246,32 +246,46 @@ test('events are trimmed to about their length, and a reader resumes after a com
   await Promise.all([events.close(), close()]);
 });
 
-test('in a full store adds fail, and clean, remove and drain free space', async (context) => {
-  await using directory = await mkdtempDisposable(join(tmpdir(), 'quorate-bullmq-'));
-  const settings = { 'quota-backend-bytes': 4 * 1024 * 1024, 'quota-compaction': false };
-  await using member = await openMember({ dataDir: directory.path, settings });
-  const { name, queue, flows, fetchJob, keys, close } = open(context, { store: member.client });
-  await queue.add('done', {});
-  await (await fetchJob()).moveToCompleted('', 'token', false);
-  const tree = await flows.add(flowOf(name, 3));
-  const elsewhere = await flows.add({ ...flowOf(name, 1, 'kept'), queueName: 'parents' });
-  await assert.rejects(
-    async () => {
-      for (;;) await queue.add('job', randomUUID().repeat(5_000));
-    },
-    { code: 'database-full' },
-  );
-  assert.deepEqual(await queue.clean(0, 0), ['1']);
-  await tree.job.remove();
-  await queue.drain();
-  // Removing this child would have to put its parent into the queue.
-  assert.deepEqual(
-    (await keys()).filter((key) => key.startsWith('job/')),
-    ['job/kept-0'],
-  );
-  assert.equal(await elsewhere.job.getState(), 'waiting-children');
-  await close();
-});
+// The removal of a parent's last child puts that parent into its queue, so it needs the reserve.
+for (const { title, hasReserve, jobsLeft, parentState } of [
+  { title: 'with a reserve', hasReserve: true, jobsLeft: [], parentState: 'waiting' },
+  {
+    title: 'without a reserve',
+    hasReserve: false,
+    jobsLeft: ['job/kept-0'],
+    parentState: 'waiting-children',
+  },
+]) {
+  test(`in a full store ${title}, adds fail, and clean, remove and drain free space`, async (context) => {
+    await using directory = await mkdtempDisposable(join(tmpdir(), 'quorate-bullmq-'));
+    await using roomy = await openMember({ dataDir: directory.path });
+    const before = open(context, { store: roomy.client });
+    const { name } = before;
+    await before.queue.add('done', {});
+    await (await before.fetchJob()).moveToCompleted('', 'token', false);
+    const tree = await before.flows.add(flowOf(name, 3));
+    await before.flows.add({ ...flowOf(name, 1, 'kept'), queueName: 'parents' });
+    for (let count = 0; count < 25; count += 1) await before.queue.add('job', randomUUID().repeat(5_000));
+    await before.close();
+    await roomy.close();
+
+    // Adding until a refusal may leave a member just below its quota. A lower quota puts it above for certain.
+    const settings = { 'quota-backend-bytes': 4 * 1024 * 1024, 'quota-compaction': hasReserve };
+    await using member = await openMember({ dataDir: directory.path, settings });
+    const { queue, keys, close } = open(context, { name, store: member.client });
+    const parents = open(context, { name: 'parents', store: member.client });
+    await assert.rejects(queue.add('job', {}), { code: 'database-full' });
+    assert.deepEqual(await queue.clean(0, 0), ['1']);
+    assert.equal(await queue.remove(tree.job.id), 1);
+    await queue.drain();
+    assert.deepEqual(
+      (await keys()).filter((key) => key.startsWith('job/')),
+      jobsLeft,
+    );
+    assert.equal(await parents.queue.getJobState('kept'), parentState);
+    await Promise.all([close(), parents.close()]);
+  });
+}
 
 test("a denied permission, a failed member and a closed client end a worker's wait", async (context) => {
   const fetchWith = async (store: QuorateClient) => {
