@@ -10,7 +10,7 @@ const applied = { ok: true, response: {} as CommandResponse } as const;
 const data = new Uint8Array(2 ** 20);
 const stepMs = 10;
 
-type WriteOptions = { retries?: WriteRetries; timeoutMs?: number; group?: object };
+type WriteOptions = { retries?: WriteRetries; timeoutMs?: number; group?: object; answerBytes?: number };
 
 /** A link that carries the batches of its members in order. Each is applied `latencyMs` after it has crossed. */
 class Cluster {
@@ -49,7 +49,14 @@ class Cluster {
     const fromMs = this.nowMs;
     const call = { caller, group: options.group, deadlineMs: fromMs + (options.timeoutMs ?? 5000) };
     try {
-      await this.members[member].add((this.#sequence += 1), data.subarray(0, bytes), call, options.retries);
+      const { retries, answerBytes } = options;
+      await this.members[member].add(
+        (this.#sequence += 1),
+        data.subarray(0, bytes),
+        call,
+        retries,
+        answerBytes,
+      );
       return this.nowMs - fromMs;
     } catch (error) {
       return (error as ReplicaError).code;
@@ -146,6 +153,22 @@ test('a caller that writes little is not refused, even if timeouts are too short
   await cluster.run(10_000, () => (noisy.step(), calm.step()));
   await cluster.run(1000);
   assert.ok(!(await Promise.all(calm.ends)).includes('overloaded'));
+});
+
+test('many callers that write little are shed once the window takes longer than they wait', async () => {
+  // The smallest window holds over half a minute of this link.
+  const cluster = new Cluster(1, 10);
+  const options = { timeoutMs: 1500 };
+  const ends: Promise<number | string>[] = [];
+  const step = (): void => {
+    // The room for a transaction's answer counts as pending, so each other caller has less than half of the average.
+    if (cluster.nowMs % 500 === 0) void cluster.write(undefined, 40, { answerBytes: 100_000 });
+    if (cluster.nowMs % 20 === 0) ends.push(cluster.write({}, 40, options));
+  };
+  const backlogMs = await cluster.run(20_000, step);
+  assert.ok(backlogMs <= 6000, `a heartbeat waited ${backlogMs} ms`);
+  await cluster.run(2000);
+  assert.ok((await Promise.all(ends)).includes('overloaded'));
 });
 
 test('a caller with many small writes gets as many bytes as one with large writes', async () => {
