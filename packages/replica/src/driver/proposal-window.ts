@@ -76,7 +76,7 @@ export class ProposalWindow<Write extends WindowedWrite> {
     return this.queued === 0 ? Infinity : this.#size.bytes / batchesMin;
   }
 
-  /** How long the latest applied write was in the window. */
+  /** How long the latest applied write was in the window, or how long the window waited before it gave up its writes. */
   get tookMs(): number {
     return this.#size.tookMs;
   }
