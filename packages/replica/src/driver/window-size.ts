@@ -39,7 +39,7 @@ export type Mark = {
  * throughput.
  */
 export class WindowSize {
-  /** How long the latest applied write was in the window. */
+  /** See `ProposalWindow.tookMs`. */
   tookMs = 0;
   /** The size of all applied entries, and that size with `othersWeight` for the entries of other members. */
   appliedBytes = 0;
