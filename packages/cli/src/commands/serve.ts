@@ -26,6 +26,7 @@ import { forceExit } from '../force-exit.ts';
 import type { Invocation } from '../invocation.ts';
 import {
   collectStartGarbage,
+  keepCodeThroughPauses,
   letHeapGrow,
   optimizeEarly,
   tuneHeapForRequests,
@@ -240,6 +241,7 @@ async function runMember(
       : error;
   }
   letHeapGrow();
+  keepCodeThroughPauses();
   collectStartGarbage();
   report?.({ kind: 'up' });
   reportStart();

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { createInterface } from 'node:readline';
 import test from 'node:test';
 import { passedOn } from '@quorate/storage';
 import { tuneHeapForRequests } from './heap-tuning.ts';
@@ -24,11 +25,43 @@ test('other code in the process does not get the function for it', () => {
   assert.equal(Reflect.has(globalThis, 'gc'), false);
 });
 
+/** The arguments of Node.js for a program that has the module as `tuning`. */
+function programWith(code) {
+  const module = JSON.stringify(new URL('heap-tuning.ts', import.meta.url).href);
+  const program = `const tuning = await import(${module}); ${code}`;
+  return ['--conditions=quorate-source', '--input-type=module', '--eval', program];
+}
+
 test('V8 knows every flag', () => {
   // It only prints a line about one that it does not know.
-  const module = JSON.stringify(new URL('heap-tuning.ts', import.meta.url).href);
-  const code = `const { optimizeEarly, letHeapGrow } = await import(${module}); optimizeEarly(); letHeapGrow();`;
-  const flags = ['--conditions=quorate-source', '--input-type=module', '--eval', code];
+  const flags = programWith('tuning.optimizeEarly(); tuning.letHeapGrow(); tuning.keepCodeThroughPauses();');
   const { status, stderr } = spawnSync(process.execPath, flags, { encoding: 'utf8' });
   assert.deepEqual({ status, stderr }, { status: 0, stderr: '' });
+});
+
+/** Resolves to the delay that V8 announces before it shrinks a heap with this limit. Its own delay is set to 1 ms. */
+async function shrinkDelayMs(heapMiB) {
+  // The first collection starts V8's timer, and the second one postpones it. V8 prints the rest when the timer fires.
+  const program = programWith(`
+    tuning.collectStartGarbage();
+    tuning.keepCodeThroughPauses();
+    tuning.collectStartGarbage();
+    console.log('tuned');
+    process.stdin.resume();`);
+  const delays = ['--memory-reducer-delay-ms=1', '--gc-memory-reducer-start-delay-ms=1'];
+  const flags = [`--max-old-space-size=${heapMiB}`, '--trace-memory-reducer', ...delays];
+  using child = spawn(process.execPath, [...flags, ...program], { stdio: ['pipe', 'pipe', 'inherit'] });
+  let isTuned = false;
+  for await (const line of createInterface({ input: child.stdout })) {
+    if (line === 'tuned') isTuned = true;
+    if (isTuned && line.includes('started GC')) return 0;
+    const waiting = /waiting for (\d+) ms/.exec(line);
+    if (isTuned && waiting !== null) return Number(waiting[1]);
+  }
+  assert.fail('the program has ended without a line about shrinking');
+}
+
+test('V8 postpones the shrinking of a quiet heap, unless memory is short', async () => {
+  const [roomy, short] = await Promise.all([shrinkDelayMs(2048), shrinkDelayMs(256)]);
+  assert.deepEqual({ roomy: roomy > 1, short: short > 1 }, { roomy: true, short: false });
 });

@@ -46,15 +46,29 @@ export function optimizeEarly(): void {
  * Call this after the member has started, so that the garbage of the start goes early.
  */
 export function letHeapGrow(): void {
-  const isRoomy = getHeapStatistics().heap_size_limit >= roomyHeapBytes;
-  setFlagsFromString(`--heap-growing-percent=${isRoomy ? 100 : 25}`);
+  setFlagsFromString(`--heap-growing-percent=${isRoomy() ? 100 : 25}`);
   // On a busy machine, the thread that frees buffers falls behind the one that makes them.
-  if (!isRoomy) setFlagsFromString('--no-concurrent-array-buffer-sweeping');
+  if (!isRoomy()) setFlagsFromString('--no-concurrent-array-buffer-sweeping');
+}
+
+/**
+ * V8 shrinks the heap of a quiet process 8 s after its last full collection. That discards much optimized code, so that the
+ * next thousands of requests take more CPU time. Unless memory is short, this makes V8 wait for 100 s, which is when it
+ * shrinks the heap of a busy process too. Call this before `collectStartGarbage`.
+ */
+export function keepCodeThroughPauses(): void {
+  // An older V8 prints an error about this flag.
+  const hasFlag = Number.parseInt(process.versions.node, 10) >= 26;
+  if (hasFlag && isRoomy()) setFlagsFromString('--memory-reducer-delay-ms=100000');
 }
 
 /** Makes one full collection, so that the first requests do not wait for one. Call this after `letHeapGrow`. */
 export function collectStartGarbage(): void {
   findCollect()();
+}
+
+function isRoomy(): boolean {
+  return getHeapStatistics().heap_size_limit >= roomyHeapBytes;
 }
 
 /** V8 shows this function only to new contexts, and only with a flag. */
