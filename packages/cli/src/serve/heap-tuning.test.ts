@@ -41,7 +41,7 @@ test('V8 knows every flag', () => {
 
 /** Resolves to the delay that V8 announces before it shrinks a heap with this limit. Its own delay is set to 1 ms. */
 async function shrinkDelayMs(heapMiB) {
-  // The first collection starts V8's timer, and the second one postpones it. V8 prints the rest when the timer fires.
+  // The import or the first collection starts V8's timer. The second collection sets a new deadline, which the timer prints.
   const program = programWith(`
     tuning.collectStartGarbage();
     tuning.keepCodeThroughPauses();
@@ -50,7 +50,10 @@ async function shrinkDelayMs(heapMiB) {
     process.stdin.resume();`);
   const delays = ['--memory-reducer-delay-ms=1', '--gc-memory-reducer-start-delay-ms=1'];
   const flags = [`--max-old-space-size=${heapMiB}`, '--trace-memory-reducer', ...delays];
-  using child = spawn(process.execPath, [...flags, ...program], { stdio: ['pipe', 'pipe', 'inherit'] });
+  using child = spawn(process.execPath, [...flags, ...program], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+    timeout: 60_000,
+  });
   let isTuned = false;
   for await (const line of createInterface({ input: child.stdout })) {
     if (line === 'tuned') isTuned = true;
@@ -61,7 +64,9 @@ async function shrinkDelayMs(heapMiB) {
   assert.fail('the program has ended without a line about shrinking');
 }
 
-test('V8 postpones the shrinking of a quiet heap, unless memory is short', async () => {
+const skip = process.platform === 'win32' && 'V8 does not flush its trace there';
+
+test('V8 postpones the shrinking of a quiet heap, unless memory is short', { skip }, async () => {
   const [roomy, short] = await Promise.all([shrinkDelayMs(2048), shrinkDelayMs(256)]);
-  assert.deepEqual({ roomy: roomy > 1, short: short > 1 }, { roomy: true, short: false });
+  assert.deepEqual({ roomy: roomy > 30_000, short: short > 1 }, { roomy: true, short: false });
 });

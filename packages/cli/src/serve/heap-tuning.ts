@@ -52,9 +52,10 @@ export function letHeapGrow(): void {
 }
 
 /**
- * V8 shrinks the heap of a quiet process 8 s after its last full collection. That discards much optimized code, so that the
- * next thousands of requests take more CPU time. Unless memory is short, this makes V8 wait for 100 s, which is when it
- * shrinks the heap of a busy process too. Call this before `collectStartGarbage`.
+ * V8 shrinks a heap 100 s after its last full collection. That discards much optimized code, so that the next thousands of
+ * requests take more CPU time. For a while after `findCollect` has made its context, a pause of about 10 s is enough, because
+ * V8 calls a process quiet only if its C++ heap was used lately. This keeps the 100 s, unless memory is short.
+ * Call this before `collectStartGarbage`.
  */
 export function keepCodeThroughPauses(): void {
   // An older V8 prints an error about this flag.
