@@ -17,6 +17,11 @@ export function scheduleDiskWork(agenda: Agenda): void {
       agenda.add(() => done(null, fs.writeSync(file, bytes, offset, length, position)));
     },
   });
+  // Node.js does not list these two among its active resources, so `EventLoop` would not wait for them.
+  Object.assign(fs.promises, {
+    readFile: async (...parts: Parameters<typeof fs.readFileSync>) => fs.readFileSync(...parts),
+    writeFile: async (...parts: Parameters<typeof fs.writeFileSync>) => fs.writeFileSync(...parts),
+  });
 
   // oxlint-disable-next-line typescript/unbound-method -- It is called with its worker below.
   const { postMessage } = Worker.prototype;
