@@ -27,6 +27,23 @@ test('an answer that has arrived during a block comes before its timeout, which 
   assert.deepEqual(seen, ['answer', 'timeout']);
 });
 
+test('an answer also comes first if the block ends just when the timeout is due', async (context) => {
+  const { port1, port2 } = new MessageChannel();
+  const seen = [];
+  port2.on('message', () => seen.push('answer'));
+  await setImmediate();
+  // By this clock, the timer is not late.
+  context.mock.method(systemClock, 'nowMs', () => 0);
+  const timeout = new Promise((resolve) =>
+    setAnswerTimer(systemClock, 1, () => resolve(seen.push('timeout'))),
+  );
+  port1.postMessage('');
+  block(30);
+  await timeout;
+  port1.close();
+  assert.deepEqual(seen, ['answer', 'timeout']);
+});
+
 const ttlSeconds = 60;
 const onError = () => undefined;
 const signalOf = (start) =>

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type CallOptions, lateTimerMs, QuorateError, type QuorateErrorCode } from '@quorate/client';
+import { type CallOptions, QuorateError, type QuorateErrorCode } from '@quorate/client';
 
 /**
  * The pause before a worker repeats a failed request. It can be short, because the client has already retried until its
@@ -103,11 +103,11 @@ export async function withinTime<Result>(
 ): Promise<Result> {
   const timeout = new AbortController();
   const { signal } = timeout;
-  const [timer, dueMs] = [AbortSignal.timeout(totalMs), performance.now() + totalMs];
+  const timer = AbortSignal.timeout(totalMs);
   const abort = (): void => timeout.abort(timer.reason);
-  // If the timer is late, the event loop was blocked, and the answer may have arrived meanwhile. So let the loop poll
-  // for I/O once before the requests are cancelled.
-  const onTimer = (): unknown => (performance.now() - dueMs > lateTimerMs ? setImmediate(abort) : abort());
+  // The answer may have arrived while the event loop was blocked. So let the loop poll for I/O once before the requests
+  // are cancelled.
+  const onTimer = (): unknown => setImmediate(abort);
   timer.addEventListener('abort', onTimer);
   try {
     return await requests(requestMs === null ? { signal } : { signal, timeoutMs: requestMs });
