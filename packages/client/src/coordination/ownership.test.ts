@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import test from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { grpcStatus } from '@quorate/grpc/client';
+import { Sender } from '../calls/sender.ts';
 import { systemClock } from '../clock.ts';
 import { QuorateClient } from '../quorate-client.ts';
 import { FakeCluster, type Fault, toPut } from '../testing/index.ts';
@@ -230,4 +231,20 @@ test("the guard of an owner's key outlasts a full queue of its client", async ()
   await once(lock.lost, 'abort');
   assert.equal(lock.lost.reason.code, 'not-owner');
   await bulk;
+});
+
+test("the guard of an owner's key begins its read after the step in which the program has read `lost`", async (context) => {
+  await using cluster = await FakeCluster.start(1);
+  await using client = inTestNamespace(
+    new QuorateClient({ endpoints: cluster.endpoints, timeoutMs: 300_000 }),
+  );
+  await using lock = await client.lock('job', { ttlSeconds: 3_600 });
+  const { mock } = context.mock.method(Sender.prototype, 'transmit');
+  const reads = () =>
+    mock.calls.filter((call) => call.this.settings.endpoints[0].address === cluster.endpoints[0]).length;
+  assert.equal(lock.lost.aborted, false);
+  // The step goes on through promises, which let no request leave.
+  for (let turn = 0; turn < 100; turn += 1) await Promise.resolve();
+  assert.equal(reads(), 0);
+  await until('the guard reads', () => reads() > 0);
 });
