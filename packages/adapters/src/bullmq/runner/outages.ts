@@ -2,6 +2,9 @@ import { setImmediate } from 'node:timers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type CallOptions, QuorateError, type QuorateErrorCode } from '@quorate/client';
 
+/** A timer that fires later than this has waited for a blocked event loop. A test cluster's timers are never late. */
+const lateTimerMs = 5;
+
 /**
  * The pause before a worker repeats a failed request. It can be short, because the client has already retried until its
  * timeout.
@@ -103,11 +106,11 @@ export async function withinTime<Result>(
 ): Promise<Result> {
   const timeout = new AbortController();
   const { signal } = timeout;
-  const timer = AbortSignal.timeout(totalMs);
+  const [timer, dueMs] = [AbortSignal.timeout(totalMs), performance.now() + totalMs];
   const abort = (): void => timeout.abort(timer.reason);
-  // The answer may have arrived while the event loop was blocked. So let the loop poll for I/O once before the requests
-  // are cancelled.
-  const onTimer = (): unknown => setImmediate(abort);
+  // If the timer is late, the event loop was blocked, and the answer may have arrived meanwhile. So let the loop poll
+  // for I/O once before the requests are cancelled.
+  const onTimer = (): unknown => (performance.now() - dueMs > lateTimerMs ? setImmediate(abort) : abort());
   timer.addEventListener('abort', onTimer);
   try {
     return await requests(requestMs === null ? { signal } : { signal, timeoutMs: requestMs });
