@@ -248,3 +248,18 @@ test("the guard of an owner's key begins its read after the step in which the pr
   assert.equal(reads(), 0);
   await until('the guard reads', () => reads() > 0);
 });
+
+test('a release does not wait for a guard that has not begun', async () => {
+  await using cluster = await FakeCluster.start(1);
+  let isStill = false;
+  const clock = { ...systemClock, defer: (callback) => void (isStill || setImmediate(callback)) };
+  await using client = inTestNamespace(
+    new QuorateClient({ endpoints: cluster.endpoints, timeoutMs: 300_000, clock }),
+  );
+  const lock = await client.lock('job', { ttlSeconds: 3_600 });
+  isStill = true;
+  assert.equal(lock.lost.aborted, false);
+  isStill = false;
+  await lock.release();
+  assert.equal(await client.get(lock.key), null);
+});
