@@ -53,9 +53,9 @@ export function letHeapGrow(): void {
 
 /**
  * V8 shrinks a heap 100 s after its last full collection. That discards much optimized code, so that the next thousands of
- * requests take more CPU time. For a while after `findCollect` has made its context, a pause of about 10 s is enough, because
- * V8 calls a process quiet only if its C++ heap was used lately. This keeps the 100 s, unless memory is short.
- * Call this before `collectStartGarbage`.
+ * requests take more CPU time. V8 would also shrink it after a quiet 10 s, but takes the usual allocation rate of the C++
+ * heap, zero, for an unknown one. The context of `findCollect` makes that rate positive for a while. This function keeps
+ * the 100 s, unless memory is short. Call it before `collectStartGarbage`.
  */
 export function keepCodeThroughPauses(): void {
   // An older V8 prints an error about this flag.
