@@ -252,7 +252,7 @@ test("the guard of an owner's key begins its read after the step in which the pr
 test('a release does not wait for a guard that has not begun', async () => {
   await using cluster = await FakeCluster.start(1);
   let isStill = false;
-  const clock = { ...systemClock, defer: (callback) => void (isStill || setImmediate(callback)) };
+  const clock = { ...systemClock, defer: (callback) => void (isStill || setImmediate(() => callback())) };
   await using client = inTestNamespace(
     new QuorateClient({ endpoints: cluster.endpoints, timeoutMs: 300_000, clock }),
   );
