@@ -79,8 +79,6 @@ export function parseChaosOptions(argv: readonly string[]): ChaosOptions {
   if (rest.oldMembers > Number(members)) command.error('error: --old-members must be at most --members.');
   if (rest.workload !== 'calls' && rest.keys > 0)
     command.error(`error: --workload ${rest.workload} has no --keys.`);
-  if (rest.workload === 'tenants' && rest.oldMembers > 0)
-    command.error('error: --workload tenants has no --old-members, because they have no quotas.');
   const needy =
     rest.faults === faultKinds || rest.faults === 'power-loss'
       ? undefined

@@ -187,6 +187,7 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     '730d4367',
     'c562569a',
     'e526807e',
+    '163389ee',
   ]) {
     test(`is applied over the manifests of ${release}`, { skip: missingRelease(release) }, async () => {
       const guide = new Guide('docs/operating/upgrades.md', plane.directory);

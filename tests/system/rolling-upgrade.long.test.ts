@@ -12,7 +12,7 @@ import type { MemberProcess } from './harness/member-process.ts';
 import { addMember } from './harness/new-member.ts';
 import { rawGrpcCall } from './harness/raw-grpc.ts';
 import { UpgradeLoad } from './harness/release-load.ts';
-import { missingRelease, Release, rollingReleases } from './harness/releases.ts';
+import { missingRelease, Release, releasesOf1x, rollingReleases } from './harness/releases.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 import { TestCluster } from './harness/test-cluster.ts';
 
@@ -64,7 +64,7 @@ for (const { commit, version } of rollingReleases) {
 }
 
 // With the hold, a new cluster of 1.x stays at version 1.
-for (const { commit } of rollingReleases.slice(-1)) {
+for (const { commit } of releasesOf1x) {
   const skip = missingRelease(commit);
   const startHeld = async (cluster: TestCluster): Promise<Release> => {
     const old = await Release.of(commit);

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import * as current from '@quorate/kv';
 import { firstRaisedVersion, versionOfCommand } from '@quorate/kv';
 import { commandBody, type HistoryCommand, sessionCommand } from '@quorate/kv/testing/arbitraries';
+import { quotaCommand, quotaPrelude } from '@quorate/kv/testing/quota-arbitraries';
 import fc from 'fast-check';
 import { earlierReleases, missingRelease, Release } from './harness/releases.ts';
 
@@ -15,6 +16,7 @@ const commandOfVersion = {
   4: sessionCommand,
   5: sessionCommand,
   6: sessionCommand,
+  7: quotaCommand,
 };
 
 for (const { commit, version } of earlierReleases) {
@@ -28,9 +30,10 @@ for (const { commit, version } of earlierReleases) {
       session: undefined,
     } as const;
     const atBootstrap = version >= firstRaisedVersion ? [raise] : [];
+    const prelude = version >= 7 ? quotaPrelude : [];
     const history = fc
       .array(known, { maxLength: 60, size: 'max' })
-      .map((drawn) => [...atBootstrap, ...drawn]);
+      .map((drawn) => [...atBootstrap, ...prelude, ...drawn]);
     fc.assert(
       fc.property(history, (commands) => assert.deepEqual(run(current, commands), run(old, commands))),
       { numRuns, endOnFailure: true },

@@ -24,17 +24,21 @@ const releases = [
   { name: '0.9.0', commit: '730d4367', version: 6 },
   { name: '1.0.0', commit: 'c562569a', version: 6 },
   { name: '1.1.0', commit: 'e526807e', version: 6 },
+  { name: '2.0.0', commit: '163389ee', version: 7 },
 ] as const;
 
 /** The commit of the latest release. */
 export const latestRelease: string = releases.at(-1)?.commit ?? '';
 
 const choice = process.env['QUORATE_TEST_RELEASES'];
+const chosen = <Each>(list: readonly Each[]): Each[] =>
+  list.slice(choice === 'latest' ? -1 : 0, choice === 'older' ? -1 : undefined);
+
 /** Those that the tests take: all, or by `QUORATE_TEST_RELEASES` only the `latest` one, or only the `older` ones. */
-export const earlierReleases = releases.slice(
-  choice === 'latest' ? -1 : 0,
-  choice === 'older' ? -1 : undefined,
-);
+export const earlierReleases = chosen(releases);
+
+/** The same choice among the releases 1.x, whose clusters can be held below version 6. */
+export const releasesOf1x = chosen(releases.filter(({ name }) => name.startsWith('1.')));
 
 /** Those of `earlierReleases` that can run beside today's. Releases before 1.0 are upgraded with all members stopped. */
 export const rollingReleases = earlierReleases.filter(({ name }) => !name.startsWith('0.'));
