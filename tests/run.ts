@@ -48,7 +48,9 @@ const flags = [
 ];
 // A pattern does not find the tests of a file that is loaded late.
 const hasPattern = moreFlags.some((flag) => flag.startsWith('--test-name-pattern'));
-const entries = hasPattern ? files : writeGroups(groupsOf(files), directory);
+const entries = hasPattern
+  ? ['--import=./tests/runner/property-seed.ts', ...files]
+  : writeGroups(groupsOf(files), directory);
 const { status, error } = spawnSync(process.execPath, [...flags, ...entries], {
   cwd: root,
   env: {

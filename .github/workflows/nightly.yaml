@@ -34,6 +34,11 @@ jobs:
     with:
       stages: ${{ needs.topics.outputs.stages }}
 
+  fresh-cases:
+    uses: ./.github/workflows/stages.yaml
+    with:
+      stages: '["--fresh unit chaos properties", "--fresh system"]'
+
   fresh-seeds:
     runs-on: ubuntu-latest
     timeout-minutes: 180

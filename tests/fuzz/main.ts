@@ -8,18 +8,17 @@ import { Command, InvalidArgumentError } from 'commander';
 const root = join(import.meta.dirname, '../..');
 /** Each file tries to break what reads untrusted input. */
 const pattern = 'packages/*/src/**/hostile-*.property.test.ts';
-/** How many inputs each test of a file gets before the next file has its turn. A whole database takes long. */
-const inputsPerRound = (file: string): number => (file.includes('hostile-etcd-file') ? 2_000 : 50_000);
+/** In one turn, each test of a file gets this many times its usual number of inputs. */
+const factor = 100;
 
-/** Runs the tests of a file with new random inputs. Returns how many tests passed; null if one has failed. */
-async function attack(file: string): Promise<number | null> {
-  const env = { ...process.env, QUORATE_PROPERTY_RUNS: String(inputsPerRound(file)) };
+/** Runs the tests of a file with new random inputs. Returns whether all passed. */
+async function attack(file: string): Promise<boolean> {
+  const env = { ...process.env, QUORATE_PROPERTY_FACTOR: String(factor) };
   const args = ['--conditions=quorate-source', '--test', '--test-reporter=spec', file];
   const child = spawn(process.execPath, args, { cwd: root, env, stdio: ['ignore', 'pipe', 'inherit'] });
   const [[code], output]: [unknown[], string] = await Promise.all([once(child, 'close'), text(child.stdout)]);
-  if (code === 0) return Number(/^ℹ pass (\d+)$/m.exec(output)?.[1]);
-  console.log(output);
-  return null;
+  if (code !== 0) console.log(output);
+  return code === 0;
 }
 
 function minutesOf(value: string): number {
@@ -36,18 +35,18 @@ const command = new Command('fuzz')
   .parse();
 const { minutes } = command.opts<{ minutes: number }>();
 const files = globSync(pattern, { cwd: root }).toSorted();
-const inputs = new Map(files.map((file) => [file, 0]));
+const turns = new Map(files.map((file) => [file, 0]));
 const endMs = performance.now() + minutes * 60_000;
 for (let turn = 0; turn < files.length || performance.now() < endMs; turn += 1) {
   const file = files[turn % files.length] ?? '';
-  const passed = await attack(file);
-  if (passed === null) {
+  if (!(await attack(file))) {
     console.log(`${file} has found something. Its seed and path are above: fast-check repeats them.`);
     process.exitCode = 1;
     break;
   }
-  inputs.set(file, (inputs.get(file) ?? 0) + passed * inputsPerRound(file));
+  turns.set(file, (turns.get(file) ?? 0) + 1);
 }
-for (const [file, count] of inputs) {
-  console.log(`${count.toLocaleString('en').padStart(12)}  ${basename(file, '.property.test.ts')}`);
+console.log(`Turns that passed, each with ${factor} times the inputs of an ordinary test run:`);
+for (const [file, count] of turns) {
+  console.log(`${String(count).padStart(6)}  ${basename(file, '.property.test.ts')}`);
 }

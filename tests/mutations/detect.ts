@@ -83,6 +83,7 @@ function argumentsOf(detector: Detector): readonly string[] {
     }
     case 'tests':
       return [
+        '--import=./tests/runner/property-seed.ts',
         '--test',
         '--test-reporter=tap',
         '--test-timeout=60000',
@@ -185,8 +186,8 @@ function lastJson(text: string): unknown {
 async function runNode(args: readonly string[], environment: Readonly<Record<string, string>>): Promise<Run> {
   const child = spawn(process.execPath, ['--conditions=quorate-source', ...args], {
     cwd: root,
-    // Tests of properties run as often as in `npm run suite -- long`: what they find may be rare.
-    env: { ...process.env, NODE_TEST_CONTEXT: undefined, QUORATE_PROPERTY_RUNS: '600', ...environment },
+    // Tests of properties run as often as in `npm run suite -- properties`: what they find may be rare.
+    env: { ...process.env, NODE_TEST_CONTEXT: undefined, QUORATE_PROPERTY_FACTOR: '10', ...environment },
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: detectorMaxMs,
     killSignal: 'SIGKILL',

@@ -49,6 +49,28 @@ test("a failed test reports the logs of its members, and not an earlier test's",
   assert.match(fileTimes(groups).join('\n'), /^ +[\d.]+ s of CPU +[\d.]+ s {2}.*members\.mjs$/);
 });
 
+test('a property gets the same cases in every run, unless a variable names another seed', async () => {
+  await using directory = await TemporaryDirectory.create();
+  const file = join(directory.path, 'property.mjs');
+  writeFileSync(
+    file,
+    `import fc from ${JSON.stringify(import.meta.resolve('fast-check'))};
+    const cases = [];
+    fc.assert(fc.property(fc.nat(), (number) => void cases.push(number)));
+    console.error(cases.join());`,
+  );
+  const [group = ''] = writeGroups([[file]], join(directory.path, 'groups'));
+  const casesWith = (seed?: string): string => {
+    const env = { ...process.env, QUORATE_PROPERTY_SEED: seed };
+    return spawnSync(process.execPath, [group], { env, encoding: 'utf8' }).stderr;
+  };
+  const cases = casesWith();
+  assert.match(cases, /^(\d+,){99}\d+$/m);
+  assert.equal(casesWith(), cases);
+  assert.notEqual(casesWith('2'), cases);
+  assert.match(casesWith(''), /QUORATE_PROPERTY_SEED must be an integer/);
+});
+
 test('the CPU time includes that of child processes', { skip: process.platform !== 'linux' }, () => {
   const [before, own] = [timesSoFar(), process.cpuUsage()];
   spawnSync(process.execPath, ['--eval', 'while (process.cpuUsage().user < 100_000);']);

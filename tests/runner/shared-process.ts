@@ -5,6 +5,7 @@ import { afterEach, describe, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { forgetEndedMembers, memberLogs } from '../system/harness/member-logs.ts';
 import { noteTime, timesSoFar } from './file-times.ts';
+import './property-seed.ts';
 
 /** Writes a test file for each group, which runs the files of the group. Returns their paths, which sort like the groups. */
 export function writeGroups(groups: readonly (readonly string[])[], directory: string): string[] {

@@ -9,7 +9,7 @@ import { slowFiles } from './slow-files.ts';
 import { filesOf, suites, tidyFile } from './suites.ts';
 
 const root = join(import.meta.dirname, '../..');
-const filesBySuite = ['quick', 'system', 'secure', 'long', 'extra'].map((name) =>
+const filesBySuite = ['quick', 'system', 'secure', 'long', 'properties', 'extra'].map((name) =>
   filesOf(suites[name], root),
 );
 

@@ -65,11 +65,18 @@ export const suites: Readonly<Record<string, Suite>> = {
     variables: { QUORATE_TEST_SECURE: '1' },
   },
   long: {
-    files: [longFiles, 'packages/*/src/**/*.property.test.ts'],
+    files: [longFiles],
     except: [...secureFiles, ...extraFiles.filter((files) => files !== rollingUpgradeFile)],
     concurrency: 4,
     timeoutMinutes: 30,
-    variables: { QUORATE_PROPERTY_RUNS: '600', QUORATE_TEST_RELEASES: 'latest' },
+    variables: { QUORATE_TEST_RELEASES: 'latest' },
+  },
+  properties: {
+    files: ['packages/*/src/**/*.property.test.ts'],
+    except: [],
+    concurrency: 4,
+    timeoutMinutes: 30,
+    variables: { QUORATE_PROPERTY_FACTOR: '10' },
   },
   extra: {
     files: extraFiles,

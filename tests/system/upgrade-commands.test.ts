@@ -8,7 +8,7 @@ import { quotaCommand, quotaPrelude } from '@quorate/kv/testing/quota-arbitrarie
 import fc from 'fast-check';
 import { earlierReleases, missingRelease, Release } from './harness/releases.ts';
 
-const numRuns = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 600);
+const numRuns = 600 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1);
 const commandOfVersion = {
   1: commandBody.map((body) => ({ body, session: undefined })),
   2: sessionCommand,

@@ -19,7 +19,7 @@ import {
 } from './testing/history.ts';
 
 /** The number of histories. Engines with files run a tenth of them. */
-const runs = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 75);
+const runs = 75 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1);
 
 /** A memory engine keeps its content when it is closed, so opening it again returns the same one. */
 function memory(): Reopen {

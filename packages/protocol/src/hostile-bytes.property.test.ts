@@ -23,7 +23,7 @@ import { JsonFormatError } from './json/json-format-error.ts';
 import { parseJson } from './json/parse-json.ts';
 import { messageLike } from './testing/index.ts';
 
-const numRuns = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 2_000);
+const numRuns = 2_000 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1);
 
 const methods: readonly MethodDescription<unknown, unknown>[] = [
   authService,

@@ -346,6 +346,6 @@ test('every acknowledged write survives any faults, and no other write appears',
       await assertReads(log, harness.model);
       await log.close();
     }),
-    { numRuns: Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 50) },
+    { numRuns: 50 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1) },
   );
 });

@@ -31,7 +31,7 @@ import { type ExportedFile, exportEtcdFile } from './export-file.ts';
 
 type Change = NonNullable<AuthChange['change']>;
 
-const seeds = Math.min(100, Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 5));
+const seeds = 5 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1);
 const file = '/etcd.db';
 const bcrypt = `$2a$10$${'a'.repeat(53)}`;
 const scrypt = '$scrypt$ln=15,r=8,p=1$c2FsdA$aGFzaA';

@@ -3,7 +3,7 @@ import { StorageError } from '@quorate/storage';
 import fc from 'fast-check';
 import { changeMeta, imported, realSnapshot } from '../testing/etcd-files.ts';
 
-const numRuns = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 20);
+const numRuns = 20 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1);
 const pageBytes = 4096;
 
 test('whatever is changed in a database of etcd, it is refused, or gives a store that can be read', async () => {

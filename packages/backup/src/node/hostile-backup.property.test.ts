@@ -9,7 +9,7 @@ import { objectName, parseObjectName } from '../format/object-name.ts';
 import { decodeSegment, encodeSegment } from '../format/segment.ts';
 import { createSealer } from './sealer.ts';
 
-const numRuns = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 30);
+const numRuns = 30 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1);
 const { object, bytes } = encodeSegment({ clusterId: 1n, chain: '20260101T120000000Z-00000001' }, 5, {
   entries: [null, Buffer.from('first'), Buffer.from('second')].map((data, at) => ({
     index: 3 + at,

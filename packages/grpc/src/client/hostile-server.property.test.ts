@@ -5,7 +5,7 @@ import { frameFlag, frameType } from '../http2/protocol.ts';
 import { hostileFrames } from '../testing/hostile-frames.ts';
 import { RawServer } from '../testing/raw-server.ts';
 
-const numRuns = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 300);
+const numRuns = 300 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1);
 const ok = Buffer.from('88', 'hex');
 const done = Buffer.from('000b677270632d7374617475730130', 'hex');
 const { endHeaders, endStream } = frameFlag;

@@ -6,7 +6,7 @@ import { frameMessage } from '../testing/frame-message.ts';
 import { hostileFrames } from '../testing/hostile-frames.ts';
 import { RawClient, requestBlock } from '../testing/raw-client.ts';
 
-const numRuns = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 300);
+const numRuns = 300 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1);
 const { endHeaders, endStream } = frameFlag;
 const message = frameMessage(Buffer.from('question'));
 

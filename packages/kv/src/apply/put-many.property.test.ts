@@ -17,7 +17,7 @@ import { bytes, deleteRequest, operation, StoreDriver } from '../testing/store-d
 import { WatchDriver } from '../testing/watch-driver.ts';
 import { thisMember } from '../commands/this-member.ts';
 
-const runs = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 25) * 4;
+const runs = 100 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1);
 const session = 7n;
 const ada = { user: 'ada', revision: 1000 };
 

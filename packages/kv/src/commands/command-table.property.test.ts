@@ -44,6 +44,6 @@ test('a command changes only the keys and grants only the leases that its row de
           assert(leasesBefore.has(id) || declared.granted.has(id), body.$case);
       }
     }),
-    { numRuns: Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 60) },
+    { numRuns: 60 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1) },
   );
 });

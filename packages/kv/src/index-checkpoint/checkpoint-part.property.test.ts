@@ -12,7 +12,7 @@ import { decodePart, PartWriter } from './checkpoint-part.ts';
 
 /** The sizes at which the tables get another part or more shards. */
 const edgeSizes = [0, 1, 40, 4096, 4097, 8192, 8193];
-const runs = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? edgeSizes.length);
+const runs = edgeSizes.length * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1);
 /** Each pair has one hash. */
 const collidingKeys = ['k1k6eh7q', 'k12j9xe8', 'k16lzg0f', 'k8lq18f'];
 /** Each half of an id is zero once. */

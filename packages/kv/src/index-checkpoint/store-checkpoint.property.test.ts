@@ -8,7 +8,7 @@ import { Store } from '../store.ts';
 import { bytes, StoreDriver } from '../testing/store-driver.ts';
 
 /** More than for other properties, because these histories are short and need no model. */
-const runs = 4 * Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 25);
+const runs = 100 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1);
 
 const withoutCheckpoints = { checkpoint: { minRecords: 1_000_000, partMaxKeys: 1 } };
 const key = fc.constantFrom('\0', 'a', 'a\0', 'b', '\xff');

@@ -10,7 +10,7 @@ import { KeyIndex } from './key-index.ts';
 import { type BlockSizes, KeyOrder } from './key-order.ts';
 import { KeyTable } from './key-table.ts';
 
-const runs = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 75);
+const runs = 75 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1);
 
 /** Each odd key is the direct successor of the key before it. */
 function keyOf(number: number): Key {

@@ -18,7 +18,7 @@ import { ModelStore } from '../testing/model/model-store.ts';
 import { toStoreResult } from '../testing/model/store-protocol.ts';
 import { deleteRequest, operation, rangeRequest, StoreDriver } from '../testing/store-driver.ts';
 
-const runs = Math.ceil(Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 75) / 15);
+const runs = 5 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1);
 /** Enough for several blocks, and for an answer that takes several slices. */
 const keys = 800;
 const options = { checkpoint: { minRecords: 0, partMaxKeys: 300 } };

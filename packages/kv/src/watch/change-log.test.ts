@@ -65,6 +65,6 @@ test('the index finds the same changes as a scan, also with small blocks', () =>
         assert.ok(limited.positions.length < maxCost);
       },
     ),
-    { numRuns: Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 200) },
+    { numRuns: 200 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1) },
   );
 });

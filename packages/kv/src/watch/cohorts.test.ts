@@ -177,7 +177,7 @@ test('the index and the scan give the events of the model, also beside writes, c
         for (const client of clients) assertAsModel(history, client);
       },
     ),
-    { numRuns: Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 100) },
+    { numRuns: 100 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1) },
   );
 });
 

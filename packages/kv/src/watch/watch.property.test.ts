@@ -294,6 +294,6 @@ test('a watcher receives all changes from its start on, once and in order', () =
         run.finish();
       },
     ),
-    { numRuns: Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 125) },
+    { numRuns: 125 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1) },
   );
 });

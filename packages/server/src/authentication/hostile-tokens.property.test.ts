@@ -10,7 +10,7 @@ import fc from 'fast-check';
 import { anyCharacter } from '@quorate/protocol/testing';
 import { JwtTokens } from './jwt-tokens.ts';
 
-const numRuns = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 300);
+const numRuns = 300 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1);
 const clock = new ManualClock();
 
 describe('whatever an unauthenticated caller sends as a token, nobody is logged in', () => {

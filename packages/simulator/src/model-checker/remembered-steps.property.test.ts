@@ -12,7 +12,7 @@ import type { MemberRow } from './tables.ts';
 import { usedOf } from './used.ts';
 
 /** Lives of each preset. */
-const seeds = Math.ceil(Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 30) / 30);
+const seeds = Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1);
 
 /**
  * The model checker remembers the result of an event, and uses it for all members whose state is equivalent. This test

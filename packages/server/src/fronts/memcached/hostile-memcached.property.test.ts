@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import type { Command } from './command.ts';
 import { CommandParser } from './command-parser.ts';
 
-const numRuns = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 2_000);
+const numRuns = 2_000 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1);
 const valueMaxBytes = 50;
 
 /** Words and pieces of commands, so that many inputs come close to valid ones. */

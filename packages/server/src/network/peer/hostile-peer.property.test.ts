@@ -8,7 +8,7 @@ import { encodeFrame, FrameReader, type FrameType, MalformedFrame } from './fram
 import { decodeInquiry } from './inquiry.ts';
 import { decodeBatch } from './message-codec.ts';
 
-const numRuns = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 2_000);
+const numRuns = 2_000 * Number(process.env['QUORATE_PROPERTY_FACTOR'] ?? 1);
 const one = toMemberId(1n);
 const other = toMemberId(2n);
 
