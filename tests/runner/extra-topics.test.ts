@@ -25,6 +25,13 @@ test('a change calls for the topics that it can break', () => {
     ['packages/grpc/src/index.test.ts', []],
     ['docs/.vitepress/navigation.ts', ['browser']],
     ['packages/raft/src/core.ts', ['model-checkers']],
+    ['packages/simulator/src/checkers/access-decisions.ts', ['simulator']],
+    ['packages/replica/src/membership/admission.ts', ['kubernetes']],
+    ['packages/cli/src/doctor/agreement-checks.ts', ['kubernetes']],
+    ['packages/kv/src/apply/command-answer.ts', ['judges']],
+    ['packages/api/src/watch/bookmark-timer.ts', ['judges']],
+    ['packages/server/src/fronts/gateway/answer-writer.ts', ['browser']],
+    ['packages/text/src/advice-terms.ts', ['browser']],
     ['packages/replica/src/driver/driver.ts', []],
   ]) {
     const due = extraTopics.filter((topic) => causeOf(topic, ['LICENSE', path]) === path);

@@ -95,6 +95,8 @@ export const extraTopics: readonly ExtraTopic[] = [
     sources: [
       'deploy/{helm,kubernetes,monitoring}/**',
       'packages/server/src/lifecycle/{discovery,joining}/**',
+      'packages/replica/src/membership/**',
+      'packages/cli/src/{doctor,self-admission}/**',
       'docs/operating/{recover-in-pods,upgrades}.md',
       'docs/guides/embedded-deployment.md',
       'tests/deploy/harness/**',
@@ -106,6 +108,8 @@ export const extraTopics: readonly ExtraTopic[] = [
     sources: [
       'packages/grpc/src/**',
       'packages/protocol/proto/**',
+      'packages/kv/src/{apply,reads,watch,leases}/**',
+      'packages/api/src/{kv,watch,lease}/**',
       'packages/server/src/fronts/grpc/**',
       'packages/backup/src/etcd/**',
       'packages/cli/src/migrate/**',
@@ -116,10 +120,10 @@ export const extraTopics: readonly ExtraTopic[] = [
     name: 'browser',
     tests: ['tests/{console,playground}/*.test.ts', 'tests/system/documentation-site.long.test.ts'],
     sources: [
-      'packages/{console,playground}/**',
+      'packages/{console,playground,text}/**',
       'packages/api/src/{browse,reports}/**',
       'packages/adapters/src/bullmq/store/layout.ts',
-      'packages/server/src/fronts/http/**',
+      'packages/server/src/fronts/{http,gateway}/**',
       'packages/cli/src/console/**',
       'docs/{.vitepress,typedoc}/**',
       'tests/{console,playground}/**',
@@ -151,7 +155,7 @@ export const extraTopics: readonly ExtraTopic[] = [
     name: 'simulator',
     tests: ['packages/simulator/src/run/*.long.test.ts', 'tests/mutations/mutations.long.test.ts'],
     sources: [
-      'packages/simulator/src/{plan,run,workload,linearizability}/**',
+      'packages/simulator/src/{plan,run,workload,linearizability,checkers}/**',
       'tests/mutations/{detect,trial,apply-mutation}.ts',
     ],
   },
