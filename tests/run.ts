@@ -7,8 +7,9 @@ import { join, relative } from 'node:path';
 import { buildCommand } from './runner/built-command.ts';
 import { fileTimes } from './runner/file-times.ts';
 import { groupsOf } from './runner/groups.ts';
+import { selectFiles } from './runner/selection.ts';
 import { writeGroups } from './runner/shared-process.ts';
-import { filesOf, suites } from './runner/suites.ts';
+import { suites } from './runner/suites.ts';
 
 const root = join(import.meta.dirname, '..');
 const [name = '', ...words] = process.argv.slice(2);
@@ -16,10 +17,13 @@ const suite = suites[name];
 if (suite === undefined) throw new Error(`name one of the suites ${Object.keys(suites).join(', ')}`);
 const moreFlags = words.filter((word) => word.startsWith('-'));
 const texts = words.filter((word) => !word.startsWith('-'));
-const files = filesOf(suite, root).filter(
-  (file) => texts.length === 0 || texts.some((text) => file.includes(text)),
-);
-if (files.length === 0) throw new Error(`no file of the suite ${name} has ${texts.join(' or ')} in its path`);
+const { files, omissions } = selectFiles(name, texts, root);
+if (files.length === 0) {
+  console.error(
+    [`No file of the suite ${name} has ${texts.join(' or ')} in its path.`, ...omissions].join('\n'),
+  );
+  process.exit(1);
+}
 
 // Each run has directories of its own, because several may share a checkout. The command must find the installed packages.
 const cache = join(root, 'node_modules/.cache');
@@ -73,4 +77,5 @@ if (!hasPattern) {
   );
   console.log(times.slice(0, 15).join('\n'));
 }
+for (const line of omissions) console.log(line);
 process.exitCode = status ?? 1;
