@@ -3,7 +3,7 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { type FaultKind, faultKinds, largeStoreMinKeys, needKeys } from './schedule.ts';
 
 export type ChaosOptions = {
-  /** The duration of the faults. */
+  /** The duration of the workload, with or without faults. */
   readonly minutes: number;
   readonly members: number;
   /** How many of the members run the latest release instead of this checkout. */
@@ -31,7 +31,7 @@ export function parseChaosOptions(argv: readonly string[]): ChaosOptions {
     .description(
       'Starts a cluster of real processes, does harm to them and to their network, and judges what clients saw.',
     )
-    .option('--minutes <minutes>', 'how long faults go on', minutesOf, 1)
+    .option('--minutes <minutes>', 'how long the workload and its faults go on', minutesOf, 1)
     .addOption(
       new Option('--members <count>').choices(['1', '3', '5', '7', '9']).default('3').argParser(String),
     )

@@ -78,6 +78,7 @@ export class ChaosRun implements AsyncDisposable {
   readonly #watchers: readonly ChaosWatcher[];
   readonly #auditor: Auditor;
   readonly #injector: FaultInjector;
+  readonly #minutes: number;
 
   private constructor(parts: {
     readonly options: ChaosOptions;
@@ -92,6 +93,7 @@ export class ChaosRun implements AsyncDisposable {
     const { options, cluster, network, ballast, doors, stack, tell, wrap } = parts;
     this.cluster = cluster;
     this.#stack = stack;
+    this.#minutes = options.minutes;
     this.#network = network;
     this.#ballast = ballast;
     this.#members = new Members(cluster);
@@ -155,14 +157,14 @@ export class ChaosRun implements AsyncDisposable {
     return [`${answered} calls answered`, `${unknown} unknown`, `${failed} failed`, `${harm} faults`];
   }
 
-  /** Runs clients and faults until the cluster has recovered from the last fault, and then the checks. */
+  /** Runs clients and faults until the time is over and the cluster has recovered, and then the checks. */
   async run(faults: readonly Fault[]): Promise<ChaosOutcome> {
     const callers = [...this.#clients, this.#auditor];
     const watches = Promise.all(this.#watchers.map((watcher) => watcher.run()));
     const calls = Promise.all(callers.map((caller) => caller.run()));
     const checks: Check[] = [];
     const faultsAndRecovery = async (): Promise<number | null> => {
-      await this.#injector.run(faults);
+      await this.#injector.run(faults, this.#minutes);
       const healedMs = performance.now();
       const problem = await problemOf(this.#recover());
       checks.push({ property: 'live again after the faults', problem });

@@ -11,7 +11,7 @@ import { memberName } from './schedule.ts';
 import type { StoreAccess } from './store-access.ts';
 
 const options: ChaosOptions = {
-  minutes: 1,
+  minutes: 0,
   members: 1,
   oldMembers: 0,
   workload: 'calls',

@@ -29,10 +29,13 @@ export class FaultInjector {
     this.#tell = tell;
   }
 
-  /** Injects each fault at its time. Resolves when all have ended: all processes run and all paths are open. */
-  async run(faults: readonly Fault[]): Promise<void> {
+  /**
+   * Injects each fault at its time. Resolves when `minutes` have passed and all faults have ended: all processes run and all
+   * paths are open.
+   */
+  async run(faults: readonly Fault[], minutes: number): Promise<void> {
     const startedMs = performance.now();
-    const underWay: Promise<void>[] = [];
+    const underWay: Promise<void>[] = [sleep(minutes * 60_000)];
     for (const fault of faults) {
       await sleep(Math.max(0, startedMs + fault.atMs - performance.now()));
       this.#tell(faultText(fault));

@@ -7,7 +7,7 @@ import { runLockChaos } from './lock-chaos.ts';
 test('a lock has one owner at a time when the leader of a cluster of two releases is killed', {
   skip: missingRelease(latestRelease),
 }, async () => {
-  const options = parseChaosOptions(['--workload', 'locks', '--old-members', '1', '--seed', '1']);
+  const options = parseChaosOptions(['--workload=locks', '--old-members=1', '--seed=1', '--minutes=0.01']);
   const kill = { atMs: 500, kind: 'kill', target: 'leader', downMs: 500 } as const;
   const { checks } = await runLockChaos(options, [kill], () => undefined);
   assert.deepEqual(

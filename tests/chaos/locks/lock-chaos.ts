@@ -31,7 +31,7 @@ export async function runLockChaos(
   const stop = async (): Promise<unknown> => Promise.all(contenders.map(({ child }) => killChild(child)));
   stack.defer(async () => void (await stop()));
   await allWriteAgain(contenders);
-  await new FaultInjector(members, network, tell).run(faults);
+  await new FaultInjector(members, network, tell).run(faults, options.minutes);
   const stuck = await problemOf(allWriteAgain(contenders));
   await stop();
   members.checkRunning(members.all);

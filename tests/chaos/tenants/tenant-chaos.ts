@@ -27,7 +27,7 @@ export async function runTenantChaos(
   );
   await Promise.all([
     tenants.run(),
-    new FaultInjector(members, network, tell).run(faults).finally(() => tenants.stop()),
+    new FaultInjector(members, network, tell).run(faults, options.minutes).finally(() => tenants.stop()),
   ]);
   const { client } = cluster;
   const stuck = await problemOf(
