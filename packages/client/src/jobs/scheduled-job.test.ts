@@ -381,8 +381,12 @@ test('a wrong name or option is refused', async () => {
     message: /"a\/b"/,
   });
   await assert.rejects(client.schedule('a', 'daily', idle), { code: 'invalid-argument' });
-  for (const options of [{ historyMax: 1 }, { historyMax: 1_001 }, { ttlSeconds: 0 }]) {
-    await assert.rejects(client.schedule('a', '@daily', idle, options), { code: 'invalid-argument' });
+  await assert.rejects(client.schedule('a', '@daily', idle, { ttlSeconds: 0 }), { code: 'invalid-argument' });
+  for (const historyMax of [1, 1_001]) {
+    await assert.rejects(client.schedule('a', '@daily', idle, { historyMax }), {
+      code: 'invalid-argument',
+      message: new RegExp(`historyMax must be an integer from 2 to 1000, got ${historyMax}`),
+    });
   }
   assert.deepEqual(await client.jobs.list(), []);
 });
