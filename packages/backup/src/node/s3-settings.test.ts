@@ -3,6 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { CertificateAuthority } from '@quorate/certificates';
 import type { BucketOptions } from './bucket-url.ts';
 import { parseProfile } from './aws-file.ts';
 import { keysOfProfile } from './s3-keys.ts';
@@ -46,6 +47,26 @@ test('wrong settings are named', async () => {
   ];
   for (const [options, message] of cases)
     await assert.rejects(urlOf('b', options), { code: 'denied', message });
+});
+
+test('a CA file is read like every PEM file, so a certificate that is commented out is not trusted', async (context) => {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-ca-'));
+  context.after(async () => rm(directory, { recursive: true }));
+  const caFile = join(directory, 'ca.pem');
+  const read = async (text: string) => {
+    await writeFile(caFile, text);
+    const location = { kind: 's3', url: '', bucket: 'b', prefix: '' } as const;
+    return (await readS3Settings(location, { environment, caFile })).ca;
+  };
+  const [first, second] = [1, 2].map(() => CertificateAuthority.create().certificate);
+  for (const between of ['\r\n', '\n  ', ' ', ''])
+    assert.deepEqual(await read(`\ufeff${first}${second}`.replaceAll('\n', between)), [first, second]);
+  assert.deepEqual(await read(`${first.replaceAll(/^(?=.)/gm, '# ')}${second}`), [second]);
+  await assert.rejects(read(first.replace(/-----END.*/, '')), {
+    code: 'denied',
+    message: /line 1 has no END/,
+  });
+  await assert.rejects(read(first.replace(/\n.*/, '')), { code: 'denied', message: /damaged certificate/ });
 });
 
 test('keys are read as people save them', () => {

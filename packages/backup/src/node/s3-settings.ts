@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { advice, flag, MalformedValue } from '@quorate/text';
+import { advice, certificateBlocks, flag, MalformedValue, PemError, pemBlocks } from '@quorate/text';
 import { BucketError } from '../format/bucket.ts';
 import { type BucketLocation, type BucketOptions, parseS3Endpoint, parseS3Region } from './bucket-url.ts';
 import { parseProfile } from './aws-file.ts';
@@ -234,13 +234,15 @@ function escape(text: string): string {
 /** Node.js ignores a CA that it cannot read, so this checks each. */
 async function readCertificates(path: string): Promise<string[]> {
   const { text } = await readSettingsFile('CA file', path);
-  const bodies = [...text.matchAll(/-----BEGIN CERTIFICATE-----([^-]*)/g)].map((match) => match[1] ?? '');
   const remedy = 'give the certificate of the CA in PEM format';
-  if (bodies.length === 0)
-    throw new BucketError('denied', `the CA file ${path} has no certificate; ${remedy}`);
   try {
-    return bodies.map((body) => new X509Certificate(Buffer.from(body, 'base64')).toString());
+    const certificates = certificateBlocks(pemBlocks(text)).map((block) => block.text);
+    for (const certificate of certificates) void new X509Certificate(certificate);
+    if (certificates.length > 0) return certificates;
   } catch (cause) {
-    throw new BucketError('denied', `the CA file ${path} has a damaged certificate; ${remedy}`, { cause });
+    const problem =
+      cause instanceof PemError ? `is not valid: ${cause.message}` : 'has a damaged certificate';
+    throw new BucketError('denied', `the CA file ${path} ${problem}; ${remedy}`, { cause });
   }
+  throw new BucketError('denied', `the CA file ${path} has no certificate; ${remedy}`);
 }
