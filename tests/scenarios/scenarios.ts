@@ -24,6 +24,7 @@ export const scenarios: readonly Scenario[] = [
     title: 'The leader is killed, and then a second member',
     tests: [
       system('leader-failure', 'the leader is killed, the client is redirected and the put succeeds'),
+      system('leader-failure', 'a client that knows only a follower writes through it to the new leader'),
       system(
         'leader-failure',
         'a second member is killed: puts and linearizable gets fail with "no leader" until one returns',

@@ -141,11 +141,12 @@ test('concurrent vote requests get one vote, also across a crash', async () => {
     step(
       `${voter.name} runs alone. The test plays the other two members, which ask for its vote at the same time.`,
     );
+    const wins = others.map(() => 0);
     for (let term = 100; term < 110; term += 1) {
       const votes = await Promise.all(candidates.map((candidate) => candidate.requestVote(term)));
       assert.equal(votes.filter((granted) => granted).length, 1, `one vote in term ${term}`);
       const chosen = others[votes.indexOf(true)]?.name;
-      step(`In term ${term}, only ${chosen} gets the vote.`);
+      wins[votes.indexOf(true)] += 1;
       if (term % 5 === 0) {
         await voter.kill();
         for (const candidate of candidates) {
@@ -155,11 +156,14 @@ test('concurrent vote requests get one vote, also across a crash', async () => {
         await Promise.all(candidates.map((candidate) => candidate.connect()));
         const again = await Promise.all(candidates.map((candidate) => candidate.requestVote(term)));
         assert.deepEqual(again, votes, `the same vote in term ${term} after a crash`);
+        if (term > 100) continue;
         step(
-          `${voter.name} is killed and started again. Both ask again in term ${term}, and only ${chosen} gets the vote.`,
+          `In term ${term}, ${voter.name} votes for ${chosen}, and is killed and started again. Both ask again, and only ${chosen} gets the vote.`,
         );
       }
     }
+    const tally = others.map(({ name }, index) => `${wins[index]} for ${name}`).join(' and ');
+    step(`In each of the terms 100 to 109, ${voter.name} has given exactly one vote: ${tally}.`);
   } finally {
     await Promise.all(candidates.map((candidate) => candidate[Symbol.asyncDispose]()));
   }

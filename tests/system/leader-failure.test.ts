@@ -37,6 +37,35 @@ describe('a cluster that loses its leader', () => {
     assert.notEqual((await cluster.leader()).name, leader.name);
   });
 
+  test('a client that knows only a follower writes through it to the new leader', async () => {
+    // Either follower may win the election, so each has a client.
+    const followers = cluster.members.filter((member) => member !== leader);
+    await using first = cluster.connect({ endpoints: followers[0].endpoint });
+    await using second = cluster.connect({ endpoints: followers[1].endpoint });
+    const putBoth = async (value: string) =>
+      Promise.all(
+        [first, second].map((client, at) => putUntilAcknowledged(client, `via-${followers[at].name}`, value)),
+      );
+    step(`One client knows only the follower ${followers[0].name}, and another only ${followers[1].name}.`);
+    await putBoth('1');
+    step(
+      `Each puts a key. The followers forward the puts to the leader ${leader.name}, and both are acknowledged.`,
+    );
+    await leader.kill();
+    step(`The leader ${leader.name} is killed, and both clients put again at once.`);
+    await putBoth('2');
+    const successor = await cluster.leader();
+    const { name } = followers.find((member) => member !== successor);
+    step(
+      `${name} is still a follower. It has forwarded its client's put via-${name}=2 to ${successor.name}, and acknowledged it after the commit. The client needed no other address.`,
+    );
+    for (const follower of followers) {
+      const entry = await cluster.onlyThrough(successor, (client) => client.get(`via-${follower.name}`));
+      assert.equal(entry?.text(), '2');
+    }
+    step(`A get at the new leader ${successor.name} returns via-${name}=2.`);
+  });
+
   test('a second member is killed: puts and linearizable gets fail with "no leader" until one returns', async () => {
     const { client } = cluster;
     await putUntilAcknowledged(client, 'key', 'before');
