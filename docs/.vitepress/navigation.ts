@@ -179,7 +179,14 @@ const sections: readonly Section[] = [
         'docs/internals/serving.md',
       ],
       Tests: ['docs/internals/testing.md', 'docs/internals/soak.md', 'docs/internals/power-loss.md'],
-      Development: ['CONTRIBUTING.md', 'tests/README.md', 'docs/internals/cluster-versions.md'],
+      Development: [
+        'CONTRIBUTING.md',
+        'docs/internals/life-of-a-put.md',
+        'docs/internals/extending.md',
+        'tests/README.md',
+        'docs/internals/ci.md',
+        'docs/internals/cluster-versions.md',
+      ],
       Packages: [
         'packages/raft/DESIGN.md',
         'packages/replica/DESIGN.md',
