@@ -12,7 +12,7 @@ const root = join(import.meta.dirname, '../..');
 
 test('a change calls for the topics that it can break', () => {
   for (const [path, names] of [
-    ['release/stage.ts', ['packaging', 'neighbours', 'windows']],
+    ['release/stage.ts', ['packaging', 'first-page', 'neighbours', 'windows']],
     ['packages/protocol/src/runtime/start-worker.ts', ['packaging', 'neighbours']],
     ['packages/kv/src/engine/read-thread.ts', ['neighbours']],
     ['deploy/debian/build.ts', ['packaging']],

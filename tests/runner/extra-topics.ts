@@ -42,7 +42,18 @@ export const extraTopics: readonly ExtraTopic[] = [
       'tests/deploy/{boot-host.sh,private-host.ts}',
       'packages/embedded/src/shared/thread/**',
       'packages/kv/src/engine/**/*-worker.ts',
-      'tests/system/harness/{installed-package,first-steps,runtimes,shared-counter}.ts',
+      'tests/system/harness/{clone,installed-package,first-steps,runtimes,shared-counter}.ts',
+    ],
+  },
+  {
+    name: 'first-page',
+    tests: ['tests/system/first-page.long.test.ts'],
+    sources: [
+      ...build,
+      'README.md',
+      'packages/cli/src/{up/**,connection/cluster-note.ts}',
+      'tests/{run.ts,scenarios/**}',
+      'tests/system/harness/clone.ts',
     ],
   },
   {

@@ -19,7 +19,6 @@ const skip = missingCommand('curl', 'curl') || missingCommand('jq', 'jq');
 test('from any language', { skip }, async (context) => {
   await using directory = await TemporaryDirectory.create();
   const port = await freePortRange(2);
-  const readme = new Guide('README.md', directory.path, { 2379: port }).block('curl');
   const guide = new Guide('docs/guides/any-language.md', directory.path, { 2379: port });
   await using member = guide.start(`quorate up --members 1 --base-port ${port}`);
   await member.prints(/Ready: /);
@@ -31,11 +30,12 @@ test('from any language', { skip }, async (context) => {
     assert.equal(await guide.succeeds(basics), 'blue5');
     assert.equal(await guide.succeeds(`${conditions}quorate get owner`), 'grace');
     assert.equal(await guide.succeeds(list), guide.block('"items"'));
+    const putAndGet = basics.split('\n').slice(0, 2).join('\n');
     for (const version of ['--http1.1', '--http2-prior-knowledge']) {
       await using watching = guide.start(`${watch.trim()} -s ${version}`);
       await watching.prints(/"revision":2}\n/);
       assert(watching.output.startsWith(guide.block('event: progress')), watching.output);
-      assert.equal(await guide.succeeds(readme.replaceAll('curl', `curl ${version}`)), 'blue');
+      assert.equal(await guide.succeeds(putAndGet.replaceAll('curl', `curl ${version}`)), 'blue');
     }
     const leases = `curl 127.0.0.1:${port}/v3/lease/leases -d {} | jq '.leases | length'`;
     assert.equal(await guide.succeeds(`curl -X PUT '${keys}/alive/web1?ttl=1h' -d up; ${leases}`), '1\n');

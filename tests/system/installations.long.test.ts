@@ -10,6 +10,7 @@ import { pathToFileURL } from 'node:url';
 import rootManifest from '../../package.json' with { type: 'json' };
 import { packStaged } from '../../release/stage.ts';
 import { RunningCommand } from '../compatibility/harness/running-command.ts';
+import { cloneOfCheckout } from './harness/clone.ts';
 import { runCommand, succeed } from './harness/command.ts';
 import { eventually } from './harness/eventually.ts';
 import { checkConsole, checkManual, FirstSteps, supportedRuntimes } from './harness/first-steps.ts';
@@ -44,24 +45,10 @@ Object.assign(process.env, {
 
 before(async () => {
   file = await packPackage(directory.path);
-  gitUrl = `git+${pathToFileURL(await cloneOfCheckout()).href}`;
+  gitUrl = `git+${pathToFileURL(await cloneOfCheckout(at('clone'))).href}`;
   packed = await installInto(at('packed'), [file]);
 });
 after(() => directory[Symbol.asyncDispose]());
-
-/** A repository with the files of the checkout as they are now, committed or not. */
-async function cloneOfCheckout(): Promise<string> {
-  const clone = at('clone');
-  const { stdout } = await succeed('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard']);
-  for (const name of stdout.split('\0').filter((each) => each !== '' && existsSync(join(root, each)))) {
-    await cp(join(root, name), join(clone, name));
-  }
-  const author = ['-c', 'user.name=Test', '-c', 'user.email=test@example.com', '-c', 'commit.gpgsign=false'];
-  for (const args of [['init'], ['add', '--all'], [...author, 'commit', '--message=all']]) {
-    await succeed('git', args, { directory: clone });
-  }
-  return clone;
-}
 
 /** Every way to install gives the same list of libraries, and a manual whose links work. */
 async function checkDocuments(project: string): Promise<void> {

@@ -256,14 +256,12 @@ test('a job survives the death of its process', async (context) => {
 
 test('the service of the README counts on after the death of its leader', async (context) => {
   const { guide } = await setUp(context, 'README.md');
-  const [service, failover, commands] = guide.blocks('// service.mts', '// failover.test.mts', 'node --test');
+  const [service, failover, command] = guide.blocks('// service.mts', '// failover.test.mts', 'node service');
   await writeFile('service.mts', service);
   await writeFile('failover.test.mts', failover);
-  const [start, check] = commands
-    .replaceAll('node ', '$&--conditions=quorate-source ')
-    .replaceAll(/ +#.*/g, '')
-    .split('\n');
-  assert.match(await guide.succeeds(`env -u NODE_TEST_CONTEXT ${check}`), /pass 1\n/);
+  const node = 'node --conditions=quorate-source';
+  assert.match(await guide.succeeds(`${node} --test failover.test.mts`), /pass 1\n/);
+  const start = command.replace('node', node).replace(/ +#.*\n/, '');
   const processes = names.map((name) => guide.start(start.replace(/a$/, name)));
   const numbersOf = ({ output }): number[] =>
     Array.from(output.matchAll(/counts (\d+)/g), ([, number]) => Number(number));

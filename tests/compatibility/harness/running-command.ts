@@ -24,6 +24,10 @@ export class RunningCommand implements AsyncDisposable {
     });
   }
 
+  get pid(): number {
+    return this.#child.pid ?? assert.fail('it has not started');
+  }
+
   write(text: string): void {
     this.#child.stdin.write(text);
   }

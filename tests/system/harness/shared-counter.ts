@@ -3,11 +3,13 @@ import assert from 'node:assert/strict';
 import { RunningCommand } from '../../compatibility/harness/running-command.ts';
 import { eventually } from './eventually.ts';
 
-/** Gives the program's increment a timeout that a takeover on a busy machine does not reach. */
+/** Gives the program's calls a timeout that a takeover on a busy machine does not reach. */
 export function withLongTimeout(program: string): string {
   const call = "increment('visits')";
   assert.ok(program.includes(call), program);
-  return program.replace(call, "increment('visits', 1, { timeoutMs: 120_000 })");
+  return program
+    .replace(call, "increment('visits', 1, { timeoutMs: 120_000 })")
+    .replaceAll(/client\.(?:put|get)\('greeting'[^)]*/g, '$&, { timeoutMs: 120_000 }');
 }
 
 /** Runs a program that prints `visit N` twice in `directory`. Kills the first process, which is the host, and expects the second to go on. */
