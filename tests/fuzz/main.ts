@@ -8,12 +8,12 @@ import { Command, InvalidArgumentError } from 'commander';
 const root = join(import.meta.dirname, '../..');
 /** Each file tries to break what reads untrusted input. */
 const pattern = 'packages/*/src/**/hostile-*.property.test.ts';
-/** In one turn, each test of a file gets this many times its usual number of inputs. */
-const factor = 100;
+/** In one turn, each test of a file gets this many times its usual number of inputs. The backup's usual number is small. */
+const factorOf = (file: string): number => (file.includes('hostile-backup') ? 1_000 : 100);
 
 /** Runs the tests of a file with new random inputs. Returns whether all passed. */
 async function attack(file: string): Promise<boolean> {
-  const env = { ...process.env, QUORATE_PROPERTY_FACTOR: String(factor) };
+  const env = { ...process.env, QUORATE_PROPERTY_FACTOR: String(factorOf(file)) };
   const args = ['--conditions=quorate-source', '--test', '--test-reporter=spec', file];
   const child = spawn(process.execPath, args, { cwd: root, env, stdio: ['ignore', 'pipe', 'inherit'] });
   const [[code], output]: [unknown[], string] = await Promise.all([once(child, 'close'), text(child.stdout)]);
@@ -46,7 +46,7 @@ for (let turn = 0; turn < files.length || performance.now() < endMs; turn += 1) 
   }
   turns.set(file, (turns.get(file) ?? 0) + 1);
 }
-console.log(`Turns that passed, each with ${factor} times the inputs of an ordinary test run:`);
+console.log('Turns that passed:');
 for (const [file, count] of turns) {
   console.log(`${String(count).padStart(6)}  ${basename(file, '.property.test.ts')}`);
 }
