@@ -61,11 +61,22 @@ function useNewTerminal(home: string): void {
   Object.assign(process.env, { PATH: paths.join(delimiter), XDG_CACHE_HOME: home, XDG_STATE_HOME: home });
 }
 
+/** Like Ctrl-C, this reaches a whole process group. npm's shell would not pass a signal on. */
+function interrupt(group: number): void {
+  try {
+    process.kill(-group, 'SIGINT');
+  } catch (error) {
+    if (error.code !== 'ESRCH') throw error;
+  }
+}
+
 async function killLeader(starting, commands): Promise<void> {
   const up = start(
     starting.directory,
     `setsid ${withoutComments(starting.code)} -- --base-port=${await freePortRange(6)}`,
   );
+  const stop = (): void => interrupt(up.pid);
+  process.once('exit', stop);
   try {
     await up.prints(/Ready: m\d leads/);
     const [, leader] = /Ready: (m\d) leads/.exec(up.output);
@@ -74,8 +85,8 @@ async function killLeader(starting, commands): Promise<void> {
     assert.equal((await run(commands.directory, script)).match(/hello/g)?.length, 2);
     await up.prints(new RegExp(`${leader} has ended: killed by SIGKILL`));
   } finally {
-    // Like Ctrl-C, this reaches the whole process group. npm's shell would not pass a signal on.
-    process.kill(-up.pid, 'SIGINT');
+    process.off('exit', stop);
+    stop();
   }
   await up.prints(/stopped\n/);
 }

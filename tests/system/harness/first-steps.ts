@@ -30,7 +30,7 @@ export class FirstSteps {
     this.#example = example;
   }
 
-  /** Types what the README says after `quorate up`, with this Node.js first in PATH. Resolves to what `up` printed. */
+  /** Starts `quorate up`, and types the README's commands for a second terminal, with this Node.js first in PATH. Resolves to what `up` printed. */
   async followReadme({ project, command }: InstalledPackage, name: Runtime): Promise<string> {
     const node = await runtime(name);
     const here = join(project, name);
