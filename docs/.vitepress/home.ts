@@ -6,7 +6,7 @@ export const home = {
     text: 'Small data that must be right',
     tagline: 'For leaders, locks, jobs and settings: beside your services, or inside them.',
     actions: [
-      { theme: 'brand', text: 'Run it', link: '/#install' },
+      { theme: 'brand', text: 'Run it', link: '/#try-it' },
       { theme: 'alt', text: 'Compare it', link: '/#comparison' },
       { theme: 'alt', text: 'Play with Raft', link: '/playground/index.html', target: '_self' },
     ],
