@@ -79,6 +79,10 @@ export function parseChaosOptions(argv: readonly string[]): ChaosOptions {
   if (rest.oldMembers > Number(members)) command.error('error: --old-members must be at most --members.');
   if (rest.workload !== 'calls' && rest.keys > 0)
     command.error(`error: --workload ${rest.workload} has no --keys.`);
+  if (rest.workload === 'tenants' && rest.oldMembers > 0)
+    command.error(
+      'error: --workload tenants has no --old-members, because they hold the cluster below the version of quotas.',
+    );
   const needy =
     rest.faults === faultKinds || rest.faults === 'power-loss'
       ? undefined
