@@ -28,11 +28,17 @@ test('a write that all voters refuse had no effect, and the client learns why', 
   const { ACTIVATE } = AlarmRequest_AlarmAction;
   const raising = AlarmRequest.create({ action: ACTIVATE, memberID: 1n, alarm: AlarmType.NOSPACE });
   // Of a voter that does not answer in time, the client cannot know what it has done.
+  let attempt = 0;
   await eventually('all voters answer in time', async () => {
     const alarm = AlarmRequest.encode(raising).finish();
     assert.equal((await rawGrpcCall(cluster, '/etcdserverpb.Maintenance/Alarm', alarm)).status, '0');
     await cluster.agreedContent();
-    await assert.rejects(client.set('key', 'one too many'), { code: 'database-full', outcome: 'none' });
+    // An earlier attempt may have taken effect, and a full store accepts a write that does not grow it. So use a new key.
+    attempt += 1;
+    await assert.rejects(client.set(`key-${attempt}`, 'one too many'), {
+      code: 'database-full',
+      outcome: 'none',
+    });
   });
   for (const alarm of await client.alarms()) await client.clearAlarm(alarm);
   await client.set('key', 'there is space');
