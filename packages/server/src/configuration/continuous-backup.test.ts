@@ -3,7 +3,6 @@ import { test } from 'node:test';
 import { continuousBackupOptions } from './continuous-backup.ts';
 import { environmentVariableOf } from './option.ts';
 import { parseConfiguration } from './parse-configuration.ts';
-import { configurationHelp, referencePage } from './reference-page.ts';
 
 function parse(...flags: string[]) {
   return parseConfiguration({ flags, environment: {}, readFile: () => assert.fail('there is no file') });
@@ -20,17 +19,6 @@ test('backup-url alone turns the continuous backup on, for seven days', () => {
     backupDir: null,
   });
   assert.deepEqual(warnings, []);
-});
-
-test('wait-for-backup is valid but undocumented, and cannot be false', () => {
-  assert.deepEqual(parse(url, '--wait-for-backup'), parse(url));
-  assert.doesNotMatch(configurationHelp(500) + referencePage(), /wait-for-backup/);
-  assert.throws(() => parse(url, '--wait-for-backup=false'), /cannot be false.* set start-empty/);
-  const readFile = (): Buffer => Buffer.from('wait-for-backup: no');
-  assert.throws(
-    () => parseConfiguration({ flags: ['--config-file=f'], environment: {}, readFile }),
-    /cannot be false/,
-  );
 });
 
 test('the retention takes days, and needs a unit', () => {

@@ -12,8 +12,6 @@ export type Option<T> = {
   readonly summary: string;
   /** Says why to change the option, and what that costs. */
   readonly reason: string;
-  /** Whether the help and the reference page leave the option out. Default false. */
-  readonly isHidden?: boolean;
   /** Whether an empty value means the default, as it does for each option with `derivedDefault`. Default false. */
   readonly mayBeEmpty?: boolean;
 };

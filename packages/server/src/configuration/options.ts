@@ -1,9 +1,7 @@
 import { defaultCompactionPolicy } from '@quorate/replica/snapshot-options';
 import { hostNameList, originList } from './allow-list.ts';
-import { advice, setting } from '@quorate/text';
 import { bcryptCostMax, quotaDefaultBytes, requestDefaultMaxBytes } from '@quorate/protocol';
 import { authToken } from './auth-token.ts';
-import { MalformedValue } from './configuration-error.ts';
 import { continuousBackupOptions } from './continuous-backup.ts';
 import { initialMemberList } from './initial-members.ts';
 import { budgetLeastBytes } from './memory-budget.ts';
@@ -63,13 +61,6 @@ const frontUrlOptions = {
 
 export type FrontOption = keyof typeof frontUrlOptions;
 export const frontOptions = Object.keys(frontUrlOptions) as readonly FrontOption[];
-
-function refuseNoWait(waits: boolean): boolean {
-  if (waits) return true;
-  throw new MalformedValue(
-    advice`cannot be false, because a member without data always waits for its backup; leave it out, and set ${setting('start-empty')} for one start to go on without the backup`,
-  );
-}
 
 /** All options of a member, in the order of the documentation. */
 export const options = {
@@ -406,18 +397,6 @@ export const options = {
     summary: 'Starts without looking for an earlier backup of this cluster.',
     reason:
       'Without it, members without data [refuse to start](../operating/restore.md#members-refuse-to-start-empty) beside their backup in `backup-url` or `backup-dir`, and after a restore that did not finish. It also ends the wait for a bucket that does not answer, and keeps a directory that was created without its backup. Give it for one start only: `quorate doctor` warns while it is set. It deletes only the files of an unfinished restore.',
-  }),
-  waitForBackup: derivedOption({
-    name: 'wait-for-backup',
-    type: {
-      ...trueOrFalse,
-      parseText: (value) => refuseNoWait(trueOrFalse.parseText(value)),
-      parseFileValue: (value) => refuseNoWait(trueOrFalse.parseFileValue(value)),
-    },
-    derivedDefault: '`true`',
-    summary: 'Changes nothing: a member without data always waits for its backup.',
-    reason: 'The manual of 1.1.0 shows it.',
-    isHidden: true,
   }),
   clientSnapshotFormat: option({
     name: 'client-snapshot-format',

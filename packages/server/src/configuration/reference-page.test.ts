@@ -14,9 +14,9 @@ test('docs/reference/configuration.md is up to date', () => {
   );
 });
 
-test('the help has every option that is not hidden, and keeps to its width', () => {
+test('the help has every option, and keeps to its width', () => {
   const help = configurationHelp(80);
   const missing = Object.values(options).filter((option) => !help.includes(`  ${flagOf(option)} `));
-  assert.deepEqual(missing, [options.waitForBackup]);
+  assert.deepEqual(missing, []);
   for (const line of help.split('\n')) assert.ok(line.length <= 90, line);
 });

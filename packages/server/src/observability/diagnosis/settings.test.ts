@@ -27,7 +27,7 @@ function differences(...all: ReturnType<typeof settings>[]): string[] {
 
 test('every option is shared, or known to be a matter of one member', () => {
   const own = [
-    /^(name|data-dir|engine|force-new-cluster|start-empty|wait-for-backup|leader-priority|memory-budget-bytes|memcached-url|allow-plaintext)$/,
+    /^(name|data-dir|engine|force-new-cluster|start-empty|leader-priority|memory-budget-bytes|memcached-url|allow-plaintext)$/,
     /^(listen|advertise|initial|discovery|snapshot|slow|log|peer-client)-|^(peer-)?key-file$|cluster-version/,
     /^(election-timeout-min|corruption-check-interval|watch-progress-notify-interval|self-signed-cert-validity)$/,
   ];
