@@ -185,6 +185,22 @@ describe('quorate migrate', { skip: missingCommand('etcd', 'etcd-server') }, () 
     assert.ok(members[0]?.flags.includes('--allow-plaintext'));
   });
 
+  test('names allow-anonymous before it copies anything, if protected mode would refuse the clients', async () => {
+    await using world = await setUp();
+    const remote = ['--initial-cluster=n1=http://127.0.0.1:2380', '--client-urls=n1=https://10.0.0.1:2379'];
+    const refused = await world.report(1, ...remote, '--', '--auto-tls');
+    assert.match(problems(refused), /^clients failure: .* neither a certificate nor a login/);
+    assert.match(JSON.stringify(refused.findings), /add --allow-anonymous after --/);
+    assert.deepEqual(await readdir(world.directory), []);
+    await world.report(0, ...remote, '--dry-run', '--', '--auto-tls', '--allow-anonymous');
+
+    await world.client.users.add('root', { password: 'secret' });
+    await world.client.users.grantRole('root', 'root');
+    await world.report(1, ...remote, '--user=root:secret', '--', '--auto-tls');
+    await world.client.authentication.enable();
+    await world.report(0, ...remote, '--user=root:secret', '--', '--auto-tls');
+  });
+
   test('the comparison names each kind of difference, and needs two clusters that answer', async () => {
     await using one = await setUp();
     await using other = await setUp();

@@ -8,6 +8,7 @@ import { WaitingCalls } from './concurrency/waiting-call.ts';
 import { declarations } from './declarations.ts';
 import { type SnapshotOptions, snapshotPool } from './maintenance/snapshot-methods.ts';
 import type { ApiMethod } from './method.ts';
+import type { AccessControl } from './pipeline/access-control.ts';
 import { Pipeline, type PipelineOptions } from './pipeline/pipeline.ts';
 import type { ReadyGate } from './pipeline/ready-gate.ts';
 import { PlainRoutes } from './plain/plain-routes.ts';
@@ -44,6 +45,8 @@ export class Api {
   /** The largest message that a front should pass on, in bytes. */
   readonly messageMaxBytes: number;
   readonly gate: ReadyGate;
+  /** For what a front answers without calling a method. */
+  readonly access: Pick<AccessControl, 'isInProtectedMode' | 'shutsOut'>;
   /** The memory budget, in bytes, for requests in flight and unread responses. The API and all fronts share it. */
   readonly memory: FairPool;
   readonly #options: ApiOptions;
@@ -55,6 +58,7 @@ export class Api {
     this.#options = options;
     this.#pipeline = pipeline;
     this.gate = pipeline.gate;
+    this.access = pipeline.access;
     this.messageMaxBytes = options.requestMaxBytes + messageOverheadBytes;
     this.memory = new FairPool({
       size: options.memoryMaxBytes ?? Infinity,

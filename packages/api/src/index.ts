@@ -27,6 +27,7 @@ export { ApiError, type StatusName } from './errors/api-error.ts';
 export { AuthenticationError } from './errors/authentication-error.ts';
 export {
   authErrors,
+  authFailure,
   replicaErrors,
   noRoomForAnswer,
   replicaFailure,

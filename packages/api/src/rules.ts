@@ -18,9 +18,12 @@ export type AccessRule = {
    * again for them.
    */
   readonly endsWithToken?: true;
+  /** The method is a health check, which other hosts may call in protected mode too. */
+  readonly isProbe?: true;
 };
 
 export const anybody: AccessRule = { needs: 'nothing', knowing: 'anything' };
+export const probe: AccessRule = { ...anybody, isProbe: true };
 /** Every user, but only for keys that the user's roles permit. The state machine checks that when it reads or writes. */
 export const user: AccessRule = { needs: 'login', knowing: 'start' };
 /** Every user, even when there is no leader. For methods that describe a member. */

@@ -43,7 +43,7 @@ export type OpenMemberOptions = {
    *
    * The members use TLS if `clusterSecret` is given, or if `settings` has `peer-cert-file` or `peer-auto-tls`. Without
    * TLS, `openMember` rejects if other hosts can reach the addresses. If you trust the network, set `allow-plaintext` in
-   * `settings`.
+   * `settings`. TLS without a CA needs `allow-anonymous` in the same way.
    */
   readonly members?: Readonly<Record<string, string>>;
   /**

@@ -18,6 +18,7 @@ import { isCheckable } from './password-hash.ts';
 import { ApiError } from '../errors/api-error.ts';
 import { AuthenticationError } from '../errors/authentication-error.ts';
 import { unary, type MemberParts, type Method } from '../method.ts';
+import type { Pipeline } from '../pipeline/pipeline.ts';
 import { administers, anybody, user } from '../rules.ts';
 import type { CallContext } from '../calls/call-context.ts';
 import { tryToCatchUp } from '../catch-up.ts';
@@ -25,7 +26,7 @@ import { authFailure } from '../errors/error-table.ts';
 import { execute } from '../execute.ts';
 import { currentHeader, type Member } from '../member.ts';
 
-type AuthParts = MemberParts & { readonly authentication: Authentication };
+type AuthParts = MemberParts & { readonly authentication: Authentication; readonly pipeline: Pipeline };
 type Change = NonNullable<AuthChange['change']>;
 
 const tokenKeyBytes = 32;
@@ -157,8 +158,10 @@ function change<Request>(
     rpc,
     ...administers,
     routes: [route],
-    handle: async ({ member, authentication }, request, context) => {
+    handle: async ({ member, authentication, pipeline }, request, context) => {
       const authChange = { change: await toChange(request, authentication) };
+      if (authChange.change.$case === 'disable' && pipeline.access.needsLogin(context.connection))
+        throw authFailure('shuts-out-caller');
       if (authentication.needsPasswords === true) refuseLockOut(member, authChange.change);
       await execute(member, { $case: 'authChange', authChange }, context);
       return { header: currentHeader(member) };

@@ -1,3 +1,9 @@
+/** Whether a client is on this host. A client on a Unix socket or in this process has no address. */
+export function isLoopback(address: string | undefined): boolean {
+  if (address === undefined || address === '::1') return true;
+  return address.startsWith('127.') || address.startsWith('::ffff:127.');
+}
+
 /**
  * Returns the block of addresses that one client can choose from: an IPv4 address, or the /64 prefix of an IPv6
  * address. All clients on Unix sockets count as one network.

@@ -103,6 +103,8 @@ authentication-failed | invalid-argument | etcdserver: authentication failed, in
 not-logged-in | invalid-argument | etcdserver: user name is empty | none
 invalid-token | unauthenticated | etcdserver: invalid auth token | none
 login-ended | unavailable | quorate: the login with which the stream was opened has ended | none
+protected-mode | permission-denied | quorate: protected mode: this member demands neither a certificate nor a login, so it serves only callers from a loopback address; give it a CA with --trusted-ca-file, or run "quorate auth enable" at a loopback URL of --listen-client-urls, or start it with --allow-anonymous if you trust the network | none
+shuts-out-caller | failed-precondition | quorate: without logins, this member would serve only callers from a loopback address, and so shut you out; first start the members with --trusted-ca-file or --allow-anonymous, or disable authentication at a loopback URL | none
 too-many-streams | resource-exhausted | quorate: too many streams are open at this member, and this client has its share of them | none
 too-many-streams-over-connection | resource-exhausted | quorate: too many streams are open over this connection; end some, or open another connection | none
 events-lost | unavailable | quorate: the history was compacted before the client had read all events of a revision; watch again from that revision | none

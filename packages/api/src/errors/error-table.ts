@@ -173,7 +173,9 @@ export type AuthErrorCode =
   | 'authentication-failed'
   | 'not-logged-in'
   | 'invalid-token'
-  | 'login-ended';
+  | 'login-ended'
+  | 'protected-mode'
+  | 'shuts-out-caller';
 
 /** Errors when a user logs in. */
 export const authErrors: Readonly<Record<AuthErrorCode, WireError>> = {
@@ -186,6 +188,17 @@ export const authErrors: Readonly<Record<AuthErrorCode, WireError>> = {
   'invalid-token': refused('unauthenticated', 'etcdserver: invalid auth token'),
   // After this status, clients log in again and reopen the stream.
   'login-ended': refused('unavailable', 'quorate: the login with which the stream was opened has ended'),
+  'protected-mode': refused(
+    'permission-denied',
+    'quorate: protected mode: this member demands neither a certificate nor a login, so it serves only callers from a loopback address; ' +
+      'give it a CA with --trusted-ca-file, or run "quorate auth enable" at a loopback URL of --listen-client-urls, ' +
+      'or start it with --allow-anonymous if you trust the network',
+  ),
+  'shuts-out-caller': refused(
+    'failed-precondition',
+    'quorate: without logins, this member would serve only callers from a loopback address, and so shut you out; ' +
+      'first start the members with --trusted-ca-file or --allow-anonymous, or disable authentication at a loopback URL',
+  ),
 };
 
 /** Errors of passwords, tokens and logins. etcd has none of them; their messages say what to do. */

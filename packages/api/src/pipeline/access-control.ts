@@ -1,8 +1,10 @@
 import { StoreError } from '@quorate/kv';
 import type { Author } from '@quorate/protocol';
 import type { Call, Clock, Timer } from '@quorate/replica';
+import { isLoopback } from '../auth/client-network.ts';
 import type { Tokens } from '../auth/token-issuer.ts';
 import type { IncomingCall } from '../calls/call-context.ts';
+import type { Connection } from '../calls/fair-pool.ts';
 import { authFailure } from '../errors/error-table.ts';
 import type { Member } from '../member.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
@@ -15,6 +17,8 @@ export type AccessControlOptions = {
   readonly clock: Clock;
   /** The name in the certificate of a client, if it was verified. */
   readonly certifiedNameOf: (connection: IncomingCall['connection']) => string | null;
+  /** Whether the member admits other hosts only if they log in, because it demands no certificate. Default false. */
+  readonly needsLoginFromNetwork?: boolean | undefined;
 };
 
 /** The part of a call that identifies the caller. */
@@ -35,6 +39,9 @@ const sweepIntervalMs = 5_000;
  *
  * This member may not have applied the latest permissions yet, so it catches up before it refuses a user or an
  * anonymous caller. Methods whose rule says `knowing: 'anything'` refuse an anonymous caller at once.
+ *
+ * While a member demands neither a certificate nor a login, it is in protected mode, and serves only callers from a
+ * loopback address.
  */
 export class AccessControl {
   readonly #options: AccessControlOptions;
@@ -57,28 +64,48 @@ export class AccessControl {
     this.#hasCaughtUp = true;
   }
 
-  /** Whether this method needs no login, as far as this member knows. If so, `identify` and `authorize` do nothing. */
-  isOpen({ needs, knowing }: AccessRule): boolean {
+  /** False until the member has caught up, because it may not know yet that authentication is enabled. */
+  get isInProtectedMode(): boolean {
+    return this.#options.needsLoginFromNetwork === true && !this.#isEnabled && this.#hasCaughtUp;
+  }
+
+  /** Whether protected mode refuses this connection now. */
+  shutsOut(connection: Connection): boolean {
+    return this.isInProtectedMode && !isLoopback(connection.remoteAddress);
+  }
+
+  /** Whether protected mode would refuse this connection if authentication were disabled. */
+  needsLogin(connection: Connection): boolean {
+    return this.#options.needsLoginFromNetwork === true && !isLoopback(connection.remoteAddress);
+  }
+
+  /** Whether this call needs no login, as far as this member knows. If so, `identify` and `authorize` do nothing. */
+  isOpen({ needs, knowing }: AccessRule, connection: Connection): boolean {
+    if (this.shutsOut(connection)) return false;
     return needs === 'nothing' || (!this.#isEnabled && this.#hasCaughtUp && knowing !== 'latest');
   }
 
   /**
    * Authenticates a caller and sets its `author`, unless the method needs no login. Rejects with an ApiError if the
-   * caller has no valid token or certificate. `call` supplies the deadline.
+   * caller has no valid token or certificate, or if protected mode refuses it. `call` supplies the deadline.
    */
   async identify(
     rule: AccessRule,
     caller: Caller & { author: Author | undefined },
     call: Call,
   ): Promise<void> {
-    if (rule.needs === 'nothing') return;
+    // Authentication may just have been enabled at another member.
+    const isShutOut = this.#refuses(rule, caller);
+    if (isShutOut && rule.knowing === 'anything') await this.#tryToCatchUp(call);
+    if (rule.needs === 'nothing') return this.#protect(rule, caller);
     // A member that was restarted without a majority never catches up. If authentication is enabled, it falls back on
     // its local user table.
     if (rule.knowing === 'start' && !this.#hasCaughtUp && this.#isEnabled) await this.#tryToCatchUp(call);
     // An anonymous caller must not be refused if authentication has just been turned off.
-    const isInDoubt = this.#isEnabled ? this.#isAnonymous(caller) : !this.#hasCaughtUp;
+    const isInDoubt = this.#isEnabled ? this.#isAnonymous(caller) : !this.#hasCaughtUp || isShutOut;
     if (rule.knowing === 'latest' || (rule.knowing === 'start' && isInDoubt)) await this.#catchUp(call);
     if (this.#isEnabled) caller.author = await this.#authorOf(rule, caller, call);
+    else this.#protect(rule, caller);
   }
 
   /**
@@ -97,6 +124,8 @@ export class AccessControl {
   /** Like `authorize`, for a stream. Until `forget` is called, it also ends the stream if its user loses access. */
   async authorizeStream(rule: AccessRule, context: StreamContext): Promise<void> {
     await this.authorize(rule, context.author, context.call());
+    // Authentication may have been disabled since `identify`.
+    this.#protect(rule, context);
     this.#streams.set(context, { rule, token: tokenOf(context) });
     this.#sweepTimer ??= this.#sweepLater();
   }
@@ -113,6 +142,14 @@ export class AccessControl {
 
   get #isEnabled(): boolean {
     return this.#options.member.store.auth.isEnabled;
+  }
+
+  #refuses({ isProbe }: AccessRule, { connection }: Caller): boolean {
+    return isProbe !== true && this.shutsOut(connection);
+  }
+
+  #protect(rule: AccessRule, caller: Caller): void {
+    if (this.#refuses(rule, caller)) throw authFailure('protected-mode');
   }
 
   async #catchUp(call: Call): Promise<void> {
@@ -161,6 +198,7 @@ export class AccessControl {
 
   #endForbidden(): void {
     for (const [context, { rule }] of this.#streams) {
+      if (this.#refuses(rule, context)) context.fail(authFailure('login-ended'));
       try {
         this.#check(rule, context.author);
       } catch (error) {

@@ -4,7 +4,7 @@ import { followSignals } from '../calls/follow-signals.ts';
 import { ApiError } from '../errors/api-error.ts';
 import type { Member } from '../member.ts';
 import { serverStream, unary, type Method } from '../method.ts';
-import { describesMember, anybody } from '../rules.ts';
+import { describesMember, probe } from '../rules.ts';
 
 type ServingStatus = health.HealthCheckResponse_ServingStatus;
 const { SERVING, NOT_SERVING, SERVICE_UNKNOWN } = health.HealthCheckResponse_ServingStatus;
@@ -29,7 +29,7 @@ export const healthMethods: readonly Method<HealthParts>[] = [
   unary({
     rpc: methods.check,
     ...describesMember,
-    access: anybody,
+    access: probe,
     routes: [],
     handle: async (parts, { service }) => {
       const status = statusOf(parts, service);
@@ -40,7 +40,7 @@ export const healthMethods: readonly Method<HealthParts>[] = [
   serverStream({
     rpc: methods.watch,
     ...describesMember,
-    access: anybody,
+    access: probe,
     pool: 'streams',
     routes: [],
     handle: async function* (parts, { service }, context) {

@@ -9,6 +9,7 @@ import {
 import { notJoinedReason } from '@quorate/text/findings';
 import { CliError } from '../cli-error.ts';
 import { type ConnectionOptions, secretFileOf } from '../connection/connection.ts';
+import { isProtectedMode } from '../connection/denial.ts';
 import { type LocatedMember, locateMembers } from '../connection/located-member.ts';
 import { exitCodeOf } from '../exit-code.ts';
 import type { Invocation } from '../invocation.ts';
@@ -79,6 +80,8 @@ export class Survey {
       return { ...answer, detail: (await question?.(client, endpoint)) ?? null };
     } catch (error) {
       if (!(error instanceof QuorateError) && !(error instanceof CliError)) throw error;
+      // The member runs. Counting it as silent would advise replacing it, or recovering the cluster.
+      if (isProtectedMode(error)) throw new CliError(`${name}: ${error.message}`, { cause: error });
       if (error instanceof CliError) return { ...answer, detail: null, problem: error.message };
       return { ...answer, detail: null, problem: this.#withCause(error).message, code: error.code };
     }

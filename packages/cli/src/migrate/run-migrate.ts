@@ -1,4 +1,5 @@
 import { CliError, usageError } from '../cli-error.ts';
+import { clientVariables } from '../connection/client-variables.ts';
 import { type ConnectionOptions, tlsOf } from '../connection/connection.ts';
 import type { Finding } from '../doctor/examination.ts';
 import { formatFindings } from '../doctor/format-findings.ts';
@@ -12,7 +13,7 @@ import { planMembers } from './new-members.ts';
 import { describeNextSteps, startCommand } from './next-steps.ts';
 import { createWhole, expectVacant } from './output-directory.ts';
 import { ClusterReader } from './cluster-reader.ts';
-import { checkProtection, checkSizes, checkSource } from './source-checks.ts';
+import { checkAnonymousClients, checkProtection, checkSizes, checkSource } from './source-checks.ts';
 import { readSourceFacts } from './source-facts.ts';
 
 /** Moves the data of the source, or compares it with another cluster. Rejects if a check has failed. */
@@ -84,9 +85,12 @@ async function move(
   const { tls = {} } = tlsOf(options, context);
   const facts = await readSourceFacts(source, tls, line);
   const plan = planMembers(facts, flags, options, context);
+  const hasLogin =
+    Boolean(options.user ?? context.environment[clientVariables.user]) || tls.cert !== undefined;
   const checks = [
     ...checkSource(facts),
     ...plan.findings,
+    ...(await checkAnonymousClients(source, plan.members, hasLogin)),
     ...plan.members
       .slice(0, 1)
       .flatMap(({ configuration }) => [

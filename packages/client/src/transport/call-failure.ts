@@ -142,6 +142,10 @@ const versionTooLow = 'quorate: the cluster version is too low';
 /** The start of a server message. Its remainder is the prefix. */
 const quotaExceeded = 'quorate: the write would exceed the quota of the prefix';
 
+/** The start of the refusal of a member that serves only its own host. No role would help. */
+const protectedMode = 'quorate: protected mode';
+const protectedModeHint = 'docs/operating/security.md#protected-mode has the steps for the operator.';
+
 const codeOfStatus: ReadonlyMap<number, QuorateErrorCode> = new Map<number, QuorateErrorCode>([
   [grpcStatus.invalidArgument, 'invalid-argument'],
   [grpcStatus.outOfRange, 'invalid-argument'],
@@ -203,7 +207,7 @@ export function judgeFailure(
       : new QuorateError(
           code,
           refusalMessage(code, request) ?? messageOf(code, text, member, failure),
-          details,
+          text.startsWith(protectedMode) ? { ...details, hint: protectedModeHint } : details,
         );
   return { error, advice: adviceFor(code, failure) };
 }

@@ -80,6 +80,7 @@ function ofListeners(member: ServerConfiguration): EssentialOptions {
       'advertise-client-urls': digests(...(member.advertiseClientUrls ?? ['default'])),
       cors: digests(...member.cors),
       console: digests(member.console),
+      ...(member.allowAnonymous && { 'allow-anonymous': digests(true) }),
       'cluster-secret-file': digests(secret),
       'TLS for clients': digests([member.clientSecurity, member.clientCertAuth, member.tls]),
     }),

@@ -19,7 +19,8 @@ export type EtcdFlag = {
   readonly note: string;
 };
 
-const plaintext = 'an `http://` URL that other hosts can reach needs `allow-plaintext`';
+const plaintext =
+  'an `http://` URL that other hosts can reach needs `allow-plaintext`; an `https://` URL without a CA needs `allow-anonymous`, unless it is for clients that log in';
 const gateway = 'the gateway calls the member without a connection';
 const discovery = 'use initial-cluster or discovery-srv, or add members to a running cluster';
 const bbolt = 'it tunes a storage engine of etcd';

@@ -182,7 +182,7 @@ test("the variables of Bitnami's chart and image start a member", () => {
     name,
     value.replaceAll('http:', 'https:'),
   ]);
-  const automatic = { ETCD_AUTO_TLS: 'true', ETCD_PEER_AUTO_TLS: 'true' };
+  const automatic = { ETCD_AUTO_TLS: 'true', ETCD_PEER_AUTO_TLS: 'true', QUORATE_ALLOW_ANONYMOUS: 'true' };
   const { configuration, warnings } = parse({
     environment: { ...Object.fromEntries(secured), ...automatic },
   });

@@ -61,11 +61,16 @@ export function isLocal(address: NetworkAddress): boolean {
   return host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
 }
 
-/** Whether others on the network could read or change what is sent there. */
-export function isExposed(address: NetworkAddress): boolean {
+/** Whether other hosts can reach the address. */
+export function isOnNetwork(address: NetworkAddress): boolean {
   // Names below `localhost` are reserved for loopback (RFC 6761, section 6.3).
   const isLoopbackName = 'host' in address && /(^|\.)localhost\.?$/i.test(address.host);
-  return !address.isSecure && !isLocal(address) && !isLoopbackName;
+  return !isLocal(address) && !isLoopbackName;
+}
+
+/** Whether others on the network could read or change what is sent there. */
+export function isExposed(address: NetworkAddress): boolean {
+  return !address.isSecure && isOnNetwork(address);
 }
 
 /** The URLs that are not Unix sockets, or all URLs if there are no others. */

@@ -46,3 +46,42 @@ test('a caller that runs no member needs no flag', () => {
     assert.deepEqual(plaintextUrls, ['http://10.0.0.1:2380']);
   }
 });
+
+test('a peer port on a network that demands no certificate needs allow-anonymous', () => {
+  const url = '--listen-peer-urls=https://10.0.0.1:2380';
+  for (const own of [['--peer-auto-tls'], ['--peer-cert-file=n.crt', '--peer-key-file=n.key']]) {
+    assert.throws(() => parse([url, ...own]), {
+      message:
+        /^listen-peer-urls has https:\/\/10.0.0.1:2380, which demands no certificate, .*--peer-trusted-ca-file.* or set --allow-anonymous if/,
+    });
+    for (const remedy of ['--allow-anonymous', '--allow-plaintext', '--listen-peer-urls=https://[::1]:2380'])
+      assert.equal(
+        parse([...(remedy.includes('=') ? [] : [url]), ...own, remedy]).peerSecurity?.authorities,
+        null,
+      );
+  }
+  const checked = [url, '--peer-cert-file=n.crt', '--peer-key-file=n.key', '--peer-trusted-ca-file=ca.crt'];
+  assert.equal(parse(checked).peerSecurity?.authorities, 'ca.crt');
+  const environment = { QUORATE_LISTEN_PEER_URLS: 'https://10.0.0.1:2380', QUORATE_PEER_AUTO_TLS: 'true' };
+  assert.throws(
+    () => parse([], { environment }),
+    /QUORATE_PEER_TRUSTED_CA_FILE.* set QUORATE_ALLOW_ANONYMOUS=true/,
+  );
+});
+
+test('protected mode applies without a CA, and closes the ports of data on a network', () => {
+  const modeOf = (...flags: string[]) => {
+    const { needsLoginFromNetwork, hasProtectedPort } = parse(['--auto-tls', ...flags]);
+    return [needsLoginFromNetwork, hasProtectedPort];
+  };
+  assert.deepEqual(modeOf('--listen-metrics-urls=https://10.0.0.1:2381'), [true, false]);
+  for (const url of [
+    '--listen-client-urls=https://10.0.0.1:2379',
+    '--listen-client-http-urls=https://[::]:2381',
+    '--memcached-url=memcacheds://cache.example:11211',
+  ]) {
+    assert.deepEqual(modeOf(url), [true, true], url);
+    for (const remedy of ['--allow-anonymous', '--allow-plaintext', '--trusted-ca-file=ca.crt'])
+      assert.deepEqual(modeOf(url, remedy), [false, false], remedy);
+  }
+});

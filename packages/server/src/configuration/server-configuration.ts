@@ -6,7 +6,7 @@ import { ConfigurationError, type Problem } from './configuration-error.ts';
 import { type ContinuousBackup, continuousBackupOf } from './continuous-backup.ts';
 import { type InitialMember, withOneUrlEach } from './initial-members.ts';
 import { budgetMinBytes } from './memory-budget.ts';
-import { isWildcard, parseUrl } from './network-address.ts';
+import { isOnNetwork, isWildcard, parseUrl } from './network-address.ts';
 import { type FrontOption, frontOptions, options, type OptionKey, type StatedOptions } from './options.ts';
 import type { Origins } from './origins.ts';
 import { ownPeerUrl } from './own-peer-url.ts';
@@ -48,6 +48,10 @@ export type ServerConfiguration = PlainValues & {
   readonly tls: TlsParameters;
   /** The URLs at which other hosts reach the member's data without TLS. */
   readonly plaintextUrls: readonly string[];
+  /** Whether the member is in protected mode while authentication is disabled. */
+  readonly needsLoginFromNetwork: boolean;
+  /** Whether protected mode closes a client port that other hosts can reach. */
+  readonly hasProtectedPort: boolean;
   /** Undefined: derived at the start from the memory that the process may take. */
   readonly memoryBudgetBytes: number | undefined;
   /**
@@ -153,8 +157,14 @@ function withDefaults(stated: StatedOptions): PlainValues {
 function completeSecurity(stated: StatedOptions, values: PlainValues, problems: Problem[]) {
   const { listenPeerUrls } = values;
   const clientUrls = Object.fromEntries(frontOptions.map((option) => [option, values[option]]));
+  const clientSecurity = transportSecurity(clientSide, stated, clientUrls, problems);
+  const needsLoginFromNetwork =
+    !values.allowAnonymous && !values.allowPlaintext && (clientSecurity?.authorities ?? null) === null;
+  const dataUrls = [...values.listenClientUrls, ...values.listenClientHttpUrls, ...values.memcachedUrl];
   return {
-    clientSecurity: transportSecurity(clientSide, stated, clientUrls, problems),
+    clientSecurity,
+    needsLoginFromNetwork,
+    hasProtectedPort: needsLoginFromNetwork && dataUrls.map(parseUrl).some(isOnNetwork),
     peerSecurity: transportSecurity(peerSide, stated, { listenPeerUrls }, problems),
     clusterSecret: stated.clusterSecretFile === undefined ? undefined : { file: stated.clusterSecretFile },
     tls: tlsParameters({ ...stated, ...values }, problems),

@@ -16,8 +16,8 @@ const secretPath = textual({
 });
 
 /**
- * The TLS options. They have the names of etcd's flags, except `cluster-secret-file`, `allow-plaintext` and
- * `client-cert-allowed-cn`.
+ * The TLS options. They have the names of etcd's flags, except `cluster-secret-file`, `allow-plaintext`,
+ * `allow-anonymous` and `client-cert-allowed-cn`.
  */
 export const tlsOptions = {
   clusterSecretFile: derivedOption({
@@ -31,9 +31,18 @@ export const tlsOptions = {
     name: 'allow-plaintext',
     type: trueOrFalse,
     default: false,
-    summary: 'Allows `http://` and `memcached://` URLs that other hosts can reach.',
+    summary:
+      'Allows `http://` and `memcached://` URLs that other hosts can reach, and implies `allow-anonymous`.',
     reason:
       'Without it, a member with such a URL does not start. With it, anyone on the network can read and change everything, so use it only in a network that you trust completely.',
+  }),
+  allowAnonymous: option({
+    name: 'allow-anonymous',
+    type: trueOrFalse,
+    default: false,
+    summary: 'Serves other hosts that have neither a certificate nor a login.',
+    reason:
+      'It turns off [protected mode](../operating/security.md#protected-mode), and allows a peer port without a CA on a network. Use it only in a network that you trust completely.',
   }),
   certFile: derivedOption({
     name: 'cert-file',

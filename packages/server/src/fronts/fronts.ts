@@ -25,13 +25,14 @@ export class Fronts {
   constructor(options: FrontOptions) {
     const logger = options.logger.child({ component: 'api' });
     const { bytes, counts } = options.budget;
-    const { clientCertAuth, clusterSecret, authToken } = options.configuration;
+    const { clientCertAuth, clusterSecret, authToken, needsLoginFromNetwork } = options.configuration;
     const needsPasswords = !clientCertAuth && clusterSecret === undefined && authToken.kind === 'simple';
     const api = new Api({
       ...options,
       logger,
       authentication: { ...options.authentication, needsPasswords },
       certifiedNameOf,
+      needsLoginFromNetwork,
       normalizePeerUrl: normalizedUrl,
       memoryMaxBytes: bytes.clients,
       poolSizes: { calls: counts.calls, streams: counts.streams },

@@ -1,7 +1,6 @@
-import { advice, logged, setting } from '@quorate/text';
 import type { Logger, ReplicaStatus } from '@quorate/replica';
 import type { MemoryBudget } from '../configuration/memory-budget.ts';
-import { isLocal, parseUrl } from '../configuration/network-address.ts';
+import { parseUrl } from '../configuration/network-address.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import type { Ports } from './ports.ts';
 
@@ -41,29 +40,11 @@ export function announce(
     { clientUrls, peerUrls },
     `listening for clients on ${listed(clientUrls)} and for members on ${listed(peerUrls)}`,
   );
-  const { clientSecurity, peerSecurity, plaintextUrls } = configuration;
-  for (const url of plaintextUrls) {
+  for (const url of configuration.plaintextUrls) {
     const remedy = 'make certificates with "quorate certs create", unless you trust the network completely';
     logger.warn(
       { url },
       `INSECURE: ${url} has no TLS: anyone on the network can read and change everything; ${remedy}`,
     );
-  }
-  const demands = [
-    { urls: clientUrls, security: clientSecurity, option: 'trusted-ca-file' },
-    { urls: peerUrls, security: peerSecurity, option: 'peer-trusted-ca-file' },
-  ];
-  for (const { urls, security, option } of demands) {
-    for (const url of urls.filter((each) => !isLocal(parseUrl(each)))) {
-      if (parseUrl(url).isSecure && security?.authorities === null) {
-        const remedy = advice`set ${setting(option)} to admit only those with a certificate`;
-        logger.warn(
-          ...logged(
-            { url, standing: url },
-            advice`${url} demands no certificates: anyone who reaches it may connect; ${remedy}`,
-          ),
-        );
-      }
-    }
   }
 }

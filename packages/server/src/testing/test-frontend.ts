@@ -4,6 +4,7 @@ import { RecordingLogger, soloApiOptions, SoloMember } from '@quorate/api/testin
 import { type AuditEvent, CallStatistics, type SlowRequests } from '@quorate/api';
 import type { Clock } from '@quorate/replica';
 import { divideBudget } from '../configuration/memory-budget.ts';
+import type { StatedOptions } from '../configuration/options.ts';
 import { completeConfiguration } from '../configuration/server-configuration.ts';
 import { Fronts } from '../fronts/fronts.ts';
 import type { WebAccessOptions } from '../fronts/http/web-access.ts';
@@ -26,6 +27,8 @@ export class TestFrontend implements AsyncDisposable {
   readonly metrics = new MemberRegistry();
   /** What the audit log would have. */
   readonly audited: AuditEvent[] = [];
+  /** The address that the member sees for clients that connect from now on. Null: their real one. */
+  remoteAddress: string | null = null;
   readonly #sockets: Socket[] = [];
 
   static async open(
@@ -43,6 +46,7 @@ export class TestFrontend implements AsyncDisposable {
     clock: Clock,
     webAccess = anyHost,
     slowRequests?: SlowRequests,
+    stated: StatedOptions = {},
   ): Promise<TestFrontend> {
     const urls = ['http://127.0.0.1:0'];
     const listener = await Listener.open({
@@ -51,14 +55,15 @@ export class TestFrontend implements AsyncDisposable {
       connectionsMax: 100,
       clock: new SystemClock(),
     });
-    return new TestFrontend(clock, listener, webAccess, slowRequests);
+    return new TestFrontend(clock, listener, webAccess, slowRequests, stated);
   }
 
   private constructor(
     clock: Clock,
     listener: Listener,
     webAccess: WebAccessOptions,
-    slowRequests?: SlowRequests,
+    slowRequests: SlowRequests | undefined,
+    stated: StatedOptions,
   ) {
     const { allowedOrigins, allowedHosts } = webAccess;
     this.clock = clock;
@@ -71,16 +76,22 @@ export class TestFrontend implements AsyncDisposable {
       slowRequests,
       metrics: async () => this.metrics.read(),
       budget: divideBudget(4 * 1024 ** 3),
-      configuration: completeConfiguration({ cors: allowedOrigins, hostWhitelist: allowedHosts }),
+      configuration: completeConfiguration({ ...stated, cors: allowedOrigins, hostWhitelist: allowedHosts }),
       audit: { record: (event) => this.audited.push(event) },
     });
     const front = this.clients.open('listenClientUrls');
-    listener.serve((socket) => front.accept(socket));
+    listener.serve((socket) => front.accept(this.disguise(socket)));
     this.client = new TestClient(this.url);
   }
 
   get url(): string {
     return this.listener.urls[0] ?? '';
+  }
+
+  /** Applies `remoteAddress` to a socket that the member has accepted. */
+  disguise(socket: Socket): Socket {
+    const value = this.remoteAddress;
+    return value === null ? socket : Object.defineProperty(socket, 'remoteAddress', { value });
   }
 
   /** A bare connection. */

@@ -1,5 +1,6 @@
 import {
   alarmName,
+  authFailure,
   awaitServedVersion,
   type HealthCounts,
   hungDiskProblem,
@@ -18,6 +19,8 @@ export type HealthOptions = {
   readonly clock: Clock;
   readonly counts: HealthCounts;
   readonly gate: Pick<ReadyGate, 'isClosed'>;
+  /** Whether protected mode closes a port on a network now. */
+  readonly hasClosedPort: () => boolean;
   /** The time that a check waits for a leader, in milliseconds. */
   readonly timeoutMaxMs: number;
 };
@@ -32,7 +35,7 @@ const startingTimeoutMs = 250;
 type Check = (options: HealthOptions) => Promise<void>;
 
 /**
- * etcd's probes with etcd's checks, plus the check `disk`. `/livez` checks whether the process works, `/readyz` whether
+ * etcd's probes with etcd's checks, plus `disk` and `protected_mode`. `/livez` checks whether the process works, `/readyz` whether
  * it can serve.
  */
 const probes: Readonly<Record<string, readonly (readonly [string, Check])[]>> = {
@@ -46,6 +49,7 @@ const probes: Readonly<Record<string, readonly (readonly [string, Check])[]>> = 
     ['linearizable_read', linearizableRead],
     ['non_learner', noLearner],
     ['disk', diskAnswers],
+    ['protected_mode', noClosedPort],
   ],
 };
 
@@ -147,6 +151,10 @@ async function noLearner({ member }: HealthOptions): Promise<void> {
 async function diskAnswers({ member }: HealthOptions): Promise<void> {
   const problem = hungDiskProblem(member);
   return problem === null ? Promise.resolve() : Promise.reject(new Error(problem));
+}
+
+async function noClosedPort({ hasClosedPort }: HealthOptions): Promise<void> {
+  return hasClosedPort() ? Promise.reject(authFailure('protected-mode')) : Promise.resolve();
 }
 
 function unhealthy(reason: string): Answer {

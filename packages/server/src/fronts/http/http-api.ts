@@ -1,5 +1,6 @@
-import { etcdVersion, isPathOfKeys } from '@quorate/api';
+import { authFailure, etcdVersion, isPathOfKeys } from '@quorate/api';
 import type { Gateway } from '../gateway/gateway.ts';
+import { failureOf } from '../gateway/http-failure.ts';
 import type { Front, FrontContext } from '../front.ts';
 import type { PlainApi } from '../plain/plain-api.ts';
 import { type Answer, json } from './answer.ts';
@@ -36,6 +37,8 @@ export function openHttp(context: FrontContext, gateway: Gateway, plain: PlainAp
     if (instead !== null) send(response, instead);
     else if (isKey) await plain.handle(request, response);
     else if (gateway.serves(path)) await gateway.handle(request, response, path);
+    else if (!isOpenPath(path) && context.api.access.shutsOut(request.socket))
+      send(response, protectedMode());
     else send(response, (await pages?.answer(request, path)) ?? (await answer(request, context)));
   }, context);
 }
@@ -43,6 +46,15 @@ export function openHttp(context: FrontContext, gateway: Gateway, plain: PlainAp
 /** Serves only `/metrics`, `/version`, `/health`, and the probes `/livez` and `/readyz`. */
 export function openProbes(context: FrontContext): Front {
   return new HttpServer(async (request, response) => send(response, await answer(request, context)), context);
+}
+
+function isOpenPath(path: string): boolean {
+  return plainPaths.includes(path) || isProbe(path);
+}
+
+function protectedMode(): Answer {
+  const { httpStatus, body } = failureOf(authFailure('protected-mode'));
+  return json(httpStatus, body);
 }
 
 /** Splits the request target. The target is only compared, never resolved, so anything but a plain path gets a 404. */
@@ -65,8 +77,7 @@ export function send(response: HttpResponse, { status, contentType, headers, bod
 
 async function answer(request: HttpRequest, context: FrontContext): Promise<Answer> {
   const [path, query] = targetOf(request);
-  const isServed = plainPaths.includes(path) || isProbe(path);
-  if (!isServed) {
+  if (!isOpenPath(path)) {
     return json(404, { error: 'not found', message: `nothing is served at ${path}`, code: 5 });
   }
   if (request.method !== 'GET' && request.method !== 'HEAD') {
@@ -76,7 +87,9 @@ async function answer(request: HttpRequest, context: FrontContext): Promise<Answ
       headers: { allow: 'GET, HEAD' },
     };
   }
-  const health = { ...context, ...context.times, counts: context.statistics.health, gate: context.api.gate };
+  const { api, configuration, statistics, times } = context;
+  const hasClosedPort = (): boolean => configuration.hasProtectedPort && api.access.isInProtectedMode;
+  const health = { ...context, ...times, counts: statistics.health, gate: api.gate, hasClosedPort };
   switch (path) {
     case '/version':
       return json(200, { etcdserver: etcdVersion, etcdcluster: etcdVersion, storage: etcdVersion });

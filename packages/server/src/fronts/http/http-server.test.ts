@@ -38,7 +38,7 @@ test('a member that reaches a majority is healthy', async () => {
   assert.equal((await get(frontend, '/readyz')).body, 'ok\n');
   assert.equal(
     (await get(frontend, '/readyz?verbose')).body,
-    '[+]data_corruption ok\n[+]serializable_read ok\n[+]linearizable_read ok\n[+]non_learner ok\n[+]disk ok\nok\n',
+    '[+]data_corruption ok\n[+]serializable_read ok\n[+]linearizable_read ok\n[+]non_learner ok\n[+]disk ok\n[+]protected_mode ok\nok\n',
   );
   assert.ok(frontend.member.reads.length >= 3, 'health and readiness ask the cluster');
 });
@@ -56,10 +56,13 @@ test('a member without a leader is alive, but not ready', async () => {
   assert.equal(ready.status, 503);
   assert.equal(
     ready.body,
-    '[+]data_corruption ok\n[+]serializable_read ok\n[-]linearizable_read failed: nobody leads\n[+]non_learner ok\n[+]disk ok\n',
+    '[+]data_corruption ok\n[+]serializable_read ok\n[-]linearizable_read failed: nobody leads\n[+]non_learner ok\n[+]disk ok\n[+]protected_mode ok\n',
   );
   const without = await get(frontend, '/readyz?verbose&exclude=linearizable_read&exclude=non_learner');
-  assert.equal(without.body, '[+]data_corruption ok\n[+]serializable_read ok\n[+]disk ok\nok\n');
+  assert.equal(
+    without.body,
+    '[+]data_corruption ok\n[+]serializable_read ok\n[+]disk ok\n[+]protected_mode ok\nok\n',
+  );
 });
 
 test('a member whose disk hangs fails every probe, and says why', async () => {

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { type IncomingCall, Reservation, toApiError } from '@quorate/api';
+import { authFailure, type IncomingCall, Reservation, toApiError } from '@quorate/api';
 import { StoreError } from '@quorate/kv';
 import type { Author } from '@quorate/protocol';
 import type { CancelSignal, Timer } from '@quorate/replica';
@@ -147,6 +147,10 @@ export class Connection implements IncomingCall {
   /** Returns false if there is no complete command, or if the connection ends. */
   async #runWave(): Promise<boolean> {
     if (this.#socket.writableEnded || this.#socket.destroyed) return false;
+    if (this.#service.access.shutsOut(this.connection)) {
+      this.#closeWith(authFailure('protected-mode'));
+      return false;
+    }
     if (this.#mustLogIn()) return this.#runBeforeLogin();
     this.#parser.valueMaxBytes = this.#service.valueMaxBytes;
     const wave = new CommandWave();
@@ -265,10 +269,14 @@ export class Connection implements IncomingCall {
     try {
       this.#memory.resize(heldBytes > freeBytes ? heldBytes : 0);
     } catch (error) {
-      this.#writer.add(failure(error));
-      this.#writer.flush();
-      this.#socket.destroySoon();
+      this.#closeWith(error);
     }
+  }
+
+  #closeWith(error: unknown): void {
+    this.#writer.add(failure(error));
+    this.#writer.flush();
+    this.#socket.destroySoon();
   }
 
   /**

@@ -50,6 +50,7 @@ export class MemcachedServer implements Front {
       }),
       statistics,
       auth: member.store.auth,
+      access: api.access,
       tokens: context.authentication.tokens,
       methods,
       memory,

@@ -1,4 +1,4 @@
-import type { ApiMethod, FairPool, Member, Tokens } from '@quorate/api';
+import type { Api, ApiMethod, FairPool, Member, Tokens } from '@quorate/api';
 import type { Clock, Logger } from '@quorate/replica';
 import type { RefusalLog } from '../../network/listen/refusal-log.ts';
 import type { CommandExecutor } from './command-executor.ts';
@@ -13,6 +13,7 @@ export type Service = {
   readonly serverCommands: ServerCommands;
   readonly statistics: Statistics;
   readonly auth: Pick<Member['store']['auth'], 'revision' | 'rightsOf'>;
+  readonly access: Api['access'];
   readonly tokens: Tokens;
   readonly methods: ReadonlyMap<string, ApiMethod>;
   /** The memory for commands that are being received, and for replies that were not read. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { connect as connectSecurely, type ConnectionOptions, type TLSSocket } from 'node:tls';
+import { connect as connectSecurely, type ConnectionOptions, TLSSocket } from 'node:tls';
 import { CertificateAuthority, type CertifiedKey } from '@quorate/certificates';
 import { SystemClock } from '../../platform/system-clock.ts';
 import type { CurrentCredentials } from '../tls/current-credentials.ts';
@@ -115,6 +115,15 @@ test('only clients with a good certificate are served, and the log says why othe
     assert.equal(logger.count(reason), 1, logger.lines.join('\n'));
   }
   assert.equal(port.served.length, 0);
+});
+
+test('a TCP connection whose remote address is gone, as after a reset, is not served', async (context) => {
+  const port = await SecurePort.open(context);
+  Object.defineProperty(TLSSocket.prototype, 'remoteAddress', { value: undefined, configurable: true });
+  context.after(() => Reflect.deleteProperty(TLSSocket.prototype, 'remoteAddress'));
+  await port.shakeHands(alice);
+  assert.equal(port.served.length, 0);
+  assert.equal(port.files.logger.count('it has reset the connection'), 1);
 });
 
 test('a revoked certificate ends connections, and opens none', async (context) => {

@@ -115,6 +115,9 @@ export class TlsAcceptor {
 
   /** Returns why the caller may not connect. Otherwise records its certified name, if any, and returns null. */
   #refusalOf(socket: TLSSocket): string | null {
+    // A reset connection has no remote address, but its requests can still be read. It must not pass for a Unix socket.
+    if (socket.remoteAddress === undefined && socket.localPort !== undefined)
+      return 'it has reset the connection';
     try {
       const certificate = socket.getPeerX509Certificate();
       const problem = this.#problemOf(socket, certificate);

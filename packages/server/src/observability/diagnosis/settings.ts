@@ -23,6 +23,7 @@ const unset = 'not set';
 const plainOptions = [
   'cors',
   'hostWhitelist',
+  'allowAnonymous',
   'clientCertAuth',
   'peerSkipClientSanVerification',
   'authTokenTtl',

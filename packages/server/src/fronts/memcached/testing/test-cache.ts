@@ -26,7 +26,7 @@ export class TestCache implements AsyncDisposable {
     const front = frontend.clients.open('memcachedUrl');
     listener.serve((socket) => {
       if (this.certifiedName !== null) rememberCertifiedName(socket, this.certifiedName);
-      front.accept(socket);
+      front.accept(frontend.disguise(socket));
     });
   }
 
