@@ -189,7 +189,7 @@ describe('quorate migrate', { skip: missingCommand('etcd', 'etcd-server') }, () 
     await using world = await setUp();
     const remote = ['--initial-cluster=n1=http://127.0.0.1:2380', '--client-urls=n1=https://10.0.0.1:2379'];
     const refused = await world.report(1, ...remote, '--', '--auto-tls');
-    assert.match(problems(refused), /^clients failure: .* neither a certificate nor a login/);
+    assert.match(problems(refused), /^logins failure: .* only from a loopback address/);
     assert.match(JSON.stringify(refused.findings), /add --allow-anonymous after --/);
     assert.deepEqual(await readdir(world.directory), []);
     await world.report(0, ...remote, '--dry-run', '--', '--auto-tls', '--allow-anonymous');

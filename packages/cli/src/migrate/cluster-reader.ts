@@ -66,18 +66,6 @@ export class ClusterReader {
     return this.read((client, call) => client.rangePage(allKeys, { countOnly: true, ...call }));
   }
 
-  /** Whether users must log in. etcd passes this read through its log, and etcd 3.4 lacks the method. */
-  authentication(): Promise<'on' | 'off' | 'not reported'> {
-    return this.read(async ({ authentication }, call) => {
-      try {
-        return (await authentication.status(call)).isEnabled ? 'on' : 'off';
-      } catch (error) {
-        if (!hasCode(error, 'unimplemented')) throw error;
-        return 'not reported';
-      }
-    });
-  }
-
   /** The oldest revision that can be read. No method of the API tells it without reading the whole history. */
   oldestRevision(readable: number): Promise<number> {
     return this.read(async (client, call) => {

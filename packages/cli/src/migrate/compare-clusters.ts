@@ -7,7 +7,7 @@ import type { ProgressLine } from '../format/progress-line.ts';
 import { shown } from '../format/cells.ts';
 import { counted, formatId } from '../format/units.ts';
 import { checkLaterWrites } from './later-writes.ts';
-import type { ClusterReader } from './cluster-reader.ts';
+import { hasCode, type ClusterReader } from './cluster-reader.ts';
 
 export type ClusterReaders = {
   readonly source: ClusterReader;
@@ -182,7 +182,16 @@ const readRoles: ReadTable = async ({ roles }, call) => {
 
 async function compareAuthentication({ source, target }: ClusterReaders): Promise<Finding> {
   const check = new Check('authentication');
-  const states = [await source.authentication(), await target.authentication()];
+  const stateOf = (side: ClusterReader): Promise<string> =>
+    side.read(async ({ authentication }, call) => {
+      try {
+        return (await authentication.status(call)).isEnabled ? 'on' : 'off';
+      } catch (error) {
+        if (!hasCode(error, 'unimplemented')) throw error;
+        return 'not reported';
+      }
+    });
+  const states = [await stateOf(source), await stateOf(target)];
   const text = `${states[0]} in the source, ${states[1]} in the target`;
   return check.found(states.includes('on') && states.includes('off') ? 'failure' : 'ok', text, advice);
 }

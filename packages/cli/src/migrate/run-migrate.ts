@@ -1,5 +1,4 @@
 import { CliError, usageError } from '../cli-error.ts';
-import { clientVariables } from '../connection/client-variables.ts';
 import { type ConnectionOptions, tlsOf } from '../connection/connection.ts';
 import type { Finding } from '../doctor/examination.ts';
 import { formatFindings } from '../doctor/format-findings.ts';
@@ -13,7 +12,7 @@ import { planMembers } from './new-members.ts';
 import { describeNextSteps, startCommand } from './next-steps.ts';
 import { createWhole, expectVacant } from './output-directory.ts';
 import { ClusterReader } from './cluster-reader.ts';
-import { checkAnonymousClients, checkProtection, checkSizes, checkSource } from './source-checks.ts';
+import { checkLogins, checkProtection, checkSizes, checkSource } from './source-checks.ts';
 import { readSourceFacts } from './source-facts.ts';
 
 /** Moves the data of the source, or compares it with another cluster. Rejects if a check has failed. */
@@ -85,12 +84,9 @@ async function move(
   const { tls = {} } = tlsOf(options, context);
   const facts = await readSourceFacts(source, tls, line);
   const plan = planMembers(facts, flags, options, context);
-  const hasLogin =
-    Boolean(options.user ?? context.environment[clientVariables.user]) || tls.cert !== undefined;
   const checks = [
     ...checkSource(facts),
     ...plan.findings,
-    ...(await checkAnonymousClients(source, plan.members, hasLogin)),
     ...plan.members
       .slice(0, 1)
       .flatMap(({ configuration }) => [
@@ -98,6 +94,10 @@ async function move(
         ...checkProtection(facts, configuration, tls.cert !== undefined),
       ]),
   ];
+  if (plan.members.some(({ configuration }) => configuration.hasProtectedPort)) {
+    const anonymous = await resources.open('the source', { ...sourceConnection(options), user: '' });
+    checks.push(await checkLogins(anonymous));
+  }
   const fits = !checks.some(isFailure);
   const copy = { source, endpoint: facts.statuses[0].endpoint, members: fits ? plan.members : [], line };
   const copied =

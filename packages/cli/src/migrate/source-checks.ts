@@ -1,8 +1,7 @@
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import { Check, type Finding } from '../doctor/examination.ts';
 import { counted, formatBytes, formatId } from '../format/units.ts';
-import type { ClusterReader } from './cluster-reader.ts';
-import type { NewMember } from './new-members.ts';
+import { type ClusterReader, hasCode } from './cluster-reader.ts';
 import { metricOf, type SourceFacts } from './source-facts.ts';
 
 /** What a member needs under load, and for each key. */
@@ -86,19 +85,20 @@ export function checkSizes(facts: SourceFacts, configuration: ServerConfiguratio
   ];
 }
 
-/** Fails if protected mode would refuse the clients of the source. `hasLogin`: this command was given a user or a certificate. */
-export async function checkAnonymousClients(
-  source: ClusterReader,
-  members: readonly NewMember[],
-  hasLogin: boolean,
-): Promise<readonly Finding[]> {
-  if (!members.some(({ configuration }) => configuration.hasProtectedPort)) return [];
-  if (hasLogin && (await source.authentication()) !== 'off') return [];
-  const text =
-    'the new members would demand neither a certificate nor a login, and so serve only callers from a loopback address';
-  const advice =
-    'Add --trusted-ca-file after --, or enable authentication in etcd first. If you trust the network, add --allow-anonymous after --.';
-  return [new Check('clients').found('failure', text, advice)];
+/** For new members with protected mode. Fails unless the source refuses `anonymous`, which has no password. */
+export async function checkLogins(anonymous: ClusterReader): Promise<Finding> {
+  const check = new Check('logins');
+  try {
+    await anonymous.present();
+  } catch (error) {
+    if (!hasCode(error, 'unauthenticated', 'permission-denied')) throw error;
+    return check.ok('users must log in');
+  }
+  return check.found(
+    'failure',
+    'the source serves clients without a password, but new members without a CA serve those only from a loopback address',
+    'Add --trusted-ca-file after --, or enable authentication in etcd first. If you trust the network, add --allow-anonymous after --.',
+  );
 }
 
 /** Whether the new members would protect less than the source has shown to this command. */
