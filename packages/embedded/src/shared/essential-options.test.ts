@@ -130,3 +130,10 @@ test("a secret's content is the same in every working directory, and a deleted d
   rmdirSync(directory);
   assert.deepEqual(losses(options, { ...options, settings: { 'audit-log': 'audit' } }), []);
 });
+
+test('a handover may not shut out the anonymous callers of a listener', () => {
+  const closed = { listenClientUrls: ['https://10.0.0.1:1'], settings: { 'auto-tls': true } };
+  const open = { ...closed, settings: { ...closed.settings, 'allow-anonymous': true } };
+  assert.deepEqual(losses(open, closed), ["change settings['allow-anonymous']"]);
+  assert.deepEqual([losses(open, open), losses(closed, open)], [[], []]);
+});
