@@ -136,6 +136,6 @@ test('a wrong prefix or limit is refused', async () => {
   ] as const) {
     await assert.rejects(client.quotas.set(prefix, limits), { code: 'invalid-argument', message });
   }
-  await assert.rejects(client.namespace('a'.repeat(256)).quotas.remove('b'), { message: /got 257/ });
+  await assert.rejects(client.namespace('a/'.repeat(128)).quotas.remove('b'), { message: /got 257/ });
   assert.deepEqual(await client.quotas.list(), []);
 });

@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { registerHooks } from 'node:module';
 import { test } from 'node:test';
+import { promisify } from 'node:util';
 import { KeyValue, QuorateClient, QuorateError } from '@quorate/client';
 import { warningsOf } from '@quorate/client/testing';
+import Keyv from 'keyv';
 import { createStorage } from 'unstorage';
 import { abandonCopy, copyQueues, quorateBackend } from './bullmq.ts';
 import { QuorateRateLimitStore } from './express-rate-limit.ts';
 import { QuorateSessionStore } from './express-session.ts';
+import type { AdapterOptions } from './key-space.ts';
 import { QuorateKeyv } from './keyv.ts';
 import { QuorateThrottlerStorage } from './nestjs-throttler.ts';
 import { QuorateRunCoordinator } from './node-cron.ts';
@@ -28,18 +31,89 @@ test('each adapter refuses a misspelt option', () => {
   assert.throws(() => quorateDriver(withClient({ base: 'a' })), /did you mean prefix/);
 });
 
-test('each adapter refuses an option that it does not have, unless that has no value', async () => {
-  const makers: ((options: { client: QuorateClient }) => unknown)[] = [
-    (options) => new QuorateKeyv(options),
-    (options) => new QuorateRateLimitStore(options),
-    (options) => new QuorateRunCoordinator(options),
-    (options) => new QuorateSessionStore(options),
-    (options) => new QuoratePubSub(options),
-    (options) => new QuorateThrottlerStorage(options),
-    createAdapter,
-    quorateBackend,
-    quorateDriver,
+const makers: ((options: AdapterOptions) => unknown)[] = [
+  (options) => new QuorateKeyv(options),
+  (options) => new QuorateRateLimitStore(options),
+  (options) => new QuorateRunCoordinator(options),
+  (options) => new QuorateSessionStore(options),
+  (options) => new QuoratePubSub(options),
+  (options) => new QuorateThrottlerStorage(options),
+  createAdapter,
+  quorateBackend,
+  quorateDriver,
+];
+
+test('each adapter refuses a prefix that ends in a letter or a digit, and shows how to keep its keys', async () => {
+  for (const prefix of ['tenant:1', 'cafe\u0301', 1 as never]) {
+    const keeping = `{ client: client.namespace(Buffer.from("${prefix}")), prefix: '' }`;
+    const isRefusal = ({ code, message }) => code === 'invalid-argument' && message.includes(keeping);
+    for (const make of makers) assert.throws(() => make({ client, prefix }), isRefusal);
+    await assert.rejects(copyQueues({ client, prefix, from: [] }), isRefusal);
+    await assert.rejects(abandonCopy({ client, prefix, queues: ['mail'] }), isRefusal);
+  }
+});
+
+test('an adapter with an empty prefix in a namespace of bytes has the keys of that prefix', async () => {
+  const hourMs = 3_600_000;
+  const uses: ((options: AdapterOptions, keep: () => Promise<void>) => Promise<unknown>)[] = [
+    async (options, keep) => {
+      const cache = new Keyv({ store: new QuorateKeyv(options), namespace: 'users', throwOnErrors: true });
+      await cache.set('ada', 1);
+      await keep();
+      await cache.clear();
+    },
+    async (options, keep) => {
+      const storage = createStorage({ driver: quorateDriver(options) });
+      await storage.setItem('theme', 'blue');
+      assert.deepEqual(await storage.getKeys(), ['theme']);
+      await keep();
+      await quorateDriver(options).clear('', {});
+    },
+    async (options, keep) => {
+      const store = new QuorateSessionStore(options);
+      await promisify(store.set.bind(store))('id', { cookie: { originalMaxAge: hourMs } });
+      assert.equal(await promisify(store.length.bind(store))(), 1);
+      await keep();
+      await promisify(store.clear.bind(store))();
+    },
+    async (options, keep) => {
+      const store = new QuorateRateLimitStore(options);
+      store.init({ windowMs: 2e12 });
+      await store.increment('ada');
+      await keep();
+      await store.resetAll();
+    },
+    (options) => new QuorateRunCoordinator(options).shouldRun('due', hourMs),
+    (options) => new QuoratePubSub(options).publish('news', 'hi'),
+    (options) => new QuorateThrottlerStorage(options).increment('ada', hourMs, 1, 0, 'default'),
   ];
+  await client.putMany(['a', 'z'].map((key) => [key, 'outside']));
+  for (const [index, use] of uses.entries()) {
+    const keysOf = async (start: string, options: AdapterOptions): Promise<string[]> => {
+      const keys: string[] = [];
+      const keep = async (): Promise<void> => {
+        for await (const entry of client.range({ prefix: start }))
+          keys.push(entry.keyText().slice(start.length));
+      };
+      await use(options, keep);
+      await keep();
+      return keys;
+    };
+    const [closed, open] = [`closed${index}/`, `open${index}`];
+    const expected = await keysOf(closed, { client, prefix: closed });
+    assert.equal(expected.length, 1);
+    assert.deepEqual(
+      await keysOf(open, { client: client.namespace(Buffer.from(open)), prefix: '' }),
+      expected,
+    );
+  }
+  assert.deepEqual(
+    (await client.getMany(['a', 'z'])).map((entry) => entry?.text()),
+    ['outside', 'outside'],
+  );
+});
+
+test('each adapter refuses an option that it does not have, unless that has no value', async () => {
   const [given, unset] = [
     { client, dryRun: true },
     { client, dryRun: undefined },

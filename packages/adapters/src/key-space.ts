@@ -1,5 +1,6 @@
 import {
   compare,
+  findPrefixProblem,
   type KeyValue,
   type NameList,
   type Operation,
@@ -22,11 +23,17 @@ const pageKeys = 20_000;
 export type AdapterOptions = {
   /** A client of the cluster, or `member.client` of an embedded member. The adapter does not close it. */
   readonly client: QuorateClient;
-  /** The beginning of all keys that the adapter uses. */
+  /** The beginning of all keys that the adapter uses. It must not end in a letter or a digit. */
   readonly prefix?: string;
 };
 
-export const adapterNames: NameList<AdapterOptions> = { client: true, prefix: true };
+export const adapterNames: NameList<AdapterOptions> = {
+  client: true,
+  prefix: {
+    findNestedProblem: (where, _path, prefix) =>
+      findPrefixProblem(where, String(prefix), (namespace) => `{ client: ${namespace}, prefix: '' }`),
+  },
+};
 
 /** What the adapters for other databases call these options, and a time to live. */
 export const adapterSpellings = {
@@ -251,7 +258,9 @@ export class KeySpace {
   #bounds(start: string): { key: Uint8Array; rangeEnd: Uint8Array } {
     const key = Buffer.from(this.#prefix + start);
     // Keys are UTF-8, where this byte does not occur, so they are all below.
-    return { key, rangeEnd: Buffer.concat([key, Uint8Array.of(0xff)]) };
+    const rangeEnd = Buffer.concat([key, Uint8Array.of(0xff)]);
+    // A namespace adds no prefix to the empty key, so a range from it would begin outside the namespace.
+    return { key: key.length === 0 ? Uint8Array.of(0) : key, rangeEnd };
   }
 
   async #writeWithLease<Result>(

@@ -11,6 +11,7 @@ import { toPutResult } from './keys/operation.ts';
 import { WatchPool, type WatchSource } from './keys/watch/watch-pool.ts';
 import { NamespaceCaller } from './namespaces/namespace-caller.ts';
 import { NamespaceWatches } from './namespaces/namespace-watches.ts';
+import { findPrefixProblem } from './namespaces/prefix-end.ts';
 import { wholeFastWrite, wholePut } from './namespaces/rewriting.ts';
 import { describeType, QuorateError } from './quorate-error.ts';
 
@@ -61,6 +62,8 @@ export class ClientParts {
       const message = `the prefix of a namespace must be a string or a Uint8Array, got ${describeType(prefix)}`;
       throw new QuorateError('invalid-argument', message, { hint: "Write client.namespace('shop/')." });
     }
+    const problem = isBytes(prefix) ? null : findPrefixProblem('namespace', prefix, (namespace) => namespace);
+    if (problem !== null) throw new QuorateError('invalid-argument', problem);
     const caller = new NamespaceCaller(this.caller, toBytes(prefix));
     const { gets, puts, fastWriter, watches } = this.#shared;
     // The probe reads a key inside the namespace, because the user may have no permissions outside it.

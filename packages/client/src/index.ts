@@ -113,6 +113,7 @@ export { readFittingPage } from '@quorate/protocol/pages';
 /** @internal The published types leave the symbol out, so they must leave out this export too. */
 export { ownershipCountsDowntime } from './client-options.ts';
 export { systemClock } from './clock.ts';
+export { findPrefixProblem } from './namespaces/prefix-end.ts';
 export * from './options/option-names.ts';
 export { withUnknownOutcome } from './quorate-error.ts';
 export { attemptsPerTurn } from './transact/cluster-turn.ts';

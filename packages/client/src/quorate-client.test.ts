@@ -149,7 +149,7 @@ test('lists, live maps, transactions and a chunked getMany halve a page that the
   const countOf = async (entries: AsyncIterable<unknown>) => (await Array.fromAsync(entries)).length;
   for (const read of [
     () => countOf(client.range({ prefix: 'k' })),
-    () => countOf(client.values('k').list()),
+    () => countOf(client.values('').list()),
     () => client.transact((tx) => countOf(tx.range({ prefix: 'k' }))),
     async () => (await client.getMany(keys, { chunked: true })).length,
     async () => {

@@ -50,7 +50,7 @@ export function addQueues(program: Command, cli: Invocation): void {
     const prefix = `"${shown(options.prefix)}"`;
     const prefixHint = '--prefix gives the whole beginning of the keys, with its last /';
     await cli.request(options, async (client, call) => {
-      const store = client.namespace(options.prefix);
+      const store = client.namespace(Buffer.from(options.prefix));
       const explainDenial = (cause: unknown): never => {
         if (!(cause instanceof QuorateError && cause.code === 'permission-denied')) throw cause;
         const hint = 'If you may read only one queue, give its qualified name, such as bull:mail.';

@@ -276,6 +276,40 @@ test('a prefix is copied, and must be given', async (context) => {
     });
 });
 
+test('a namespace and a view refuse a prefix that ends in a letter or a digit of any script', async (context) => {
+  const client = await start(context);
+  for (const method of ['namespace', 'values']) {
+    for (const prefix of ['tenant:1', 'a/b', 'caf\u00e9', 'cafe\u0301', 'हिंदी', '用户', 't٣', '𠮷'])
+      assert.throws(() => client[method](prefix), {
+        code: 'invalid-argument',
+        message: /To keep the keys.*Buffer\.from.*separator.*hides the stored keys.*different locks/,
+      });
+    for (const prefix of ['', 'a/', 'a:', 'a_', 'a-', 'a.', '{a}', 'a\0', 'a\n', '用户：', '\u2764\ufe0f'])
+      await client.namespace('free/')[method](prefix).put('k', '1');
+  }
+});
+
+test('the code that the refusal of a prefix shows reaches the stored keys', async (context) => {
+  const client = await start(context);
+  const schema = { '~standard': { version: 1, validate: (value) => ({ value: Math.abs(value) }) } };
+  const advised = (refused) => {
+    try {
+      refused();
+    } catch ({ message }) {
+      return runInNewContext(/write (.*?)\. If/.exec(message)[1], { client, schema, Buffer });
+    }
+    assert.fail('the prefix is accepted');
+  };
+  await client.put('"é1/a', '-1');
+  assert.equal((await advised(() => client.namespace('"é1')).get('/a')).text(), '-1');
+  assert.equal(await advised(() => client.values('"é1')).get('/a'), -1);
+  const view = advised(() => client.values('"é1', schema));
+  await client.transact(async (tx) => {
+    for await (const { key, value } of view.in(tx).list()) await view.in(tx).put(key, value + 1);
+  });
+  assert.equal((await client.get('"é1/a')).text(), '2');
+});
+
 test('the constructor refuses a prefix, and names the method', async () => {
   const open = (name) => new QuorateClient({ endpoints: '127.0.0.1:1', [name]: 'staging/' });
   for (const name of ['prefix', 'namespace', 'keyPrefix'])

@@ -459,7 +459,7 @@ test('an observer reads the leader again after a restore', async (context) => {
 
 test('a watch starts without a loop, and is ready when a member has created it', async (context) => {
   const { client, cluster } = await startClient(context);
-  const watch = client.values('a').watch();
+  const watch = client.values('a/').watch();
   const stream = await opened(cluster, 1);
   let isReady = false;
   const ready = watch.ready.then(() => (isReady = true));
@@ -467,7 +467,7 @@ test('a watch starts without a loop, and is ready when a member has created it',
   assert.equal(isReady, false);
   stream.respond(3, { created: true });
   await ready;
-  stream.respond(4, { events: [{ ...toPut('a1@4'), type: 1 }] });
+  stream.respond(4, { events: [{ ...toPut('a/1@4'), type: 1 }] });
   await client.get('other');
   assert.deepEqual((await watch.next()).value, { type: 'delete', key: '1', revision: 4 });
 });
