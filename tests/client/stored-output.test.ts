@@ -508,25 +508,12 @@ test('a put stores the value as it was at the call, also after a read in a trans
   assert.deepEqual(await view.get('k'), { name: 'b' });
 });
 
-test("store: 'output' changes nothing, and the options to store the input are refused with the repair", async () => {
+test('a view takes no options', async () => {
   await using cluster = await openTestCluster({ members: 1 });
-  const { client } = cluster;
-  const view = client.values('', login.pick({ name: true }), { store: 'output' });
-  await view.put('k', { name: 'a', hash: 's3cret' } as never);
-  const refusal = { code: 'invalid-argument', message: /use the view without a schema/ };
-  assert.throws(() => client.values('', login, { store: 'input' } as never), refusal);
-  assert.throws(() => client.values('', login, { store: 'ouput' } as never), { code: 'invalid-argument' });
-  const [value, options] = [{ name: 'b' }, { asInput: true } as never];
-  await assert.rejects(view.put('k', value, options), refusal);
-  await assert.rejects(
-    view.update('k', () => value, options),
-    refusal,
-  );
-  await assert.rejects(
-    client.transact((tx) => view.in(tx).put('k', value, options)),
-    refusal,
-  );
-  assert.deepEqual(await client.values('').get('k'), { name: 'a' });
+  assert.throws(() => cluster.client.values('', login, { store: 'output' }), {
+    code: 'invalid-argument',
+    message: 'values has no option store. It takes no options.',
+  });
 });
 
 test('a schema may report a success with issues that are null', async () => {

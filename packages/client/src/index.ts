@@ -97,7 +97,6 @@ export type { Live, LiveState, LiveUpdate } from './values/live.ts';
 export type { TxListOptions, TxValuePutOptions, TxValues } from './values/tx-values.ts';
 export type { ValueEntry } from './values/value-entries.ts';
 export type { StandardSchema } from './values/schema.ts';
-export type { ValuesOptions } from './values/values-options.ts';
 export type {
   UpdateOptions,
   ValueEvent,

@@ -123,7 +123,6 @@ export {
   type ValueListOptions,
   type ValuePutOptions,
   type Values,
-  type ValuesOptions,
   type ValueWatch,
   type ValueWatchOptions,
   type VersionsOptions,
