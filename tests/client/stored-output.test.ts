@@ -134,7 +134,7 @@ for (const [library, schemas] of Object.entries(libraries)) {
         code: 'invalid-value',
         key: 'p/k',
         message,
-        hint: /use the view without a schema, and parse what you read/,
+        hint: /the schema without that step, and convert what you read/,
       };
       for (const write of Object.values(writes))
         await assert.rejects(write(client.values('p/', schema), 'k', given, client), refusal);
@@ -358,7 +358,7 @@ test('an output that is not plain data is refused, and a stored record of that s
   ];
   for (const [make, message] of outputs) {
     const view = client.values('', login.transform(make as never) as StandardSchema);
-    const refusal = { code: 'invalid-value', message, hint: /without a schema/ };
+    const refusal = { code: 'invalid-value', message, hint: /the schema without that step/ };
     for (const write of Object.values(writes))
       await assert.rejects(write(view, 'new', stored, client), refusal);
     await assert.rejects(view.update('old', assert.fail as never), refusal);
