@@ -292,6 +292,38 @@ test('every write refuses an invalid Date that the schema keeps, but a view with
   assert.deepEqual(await client.values('').get('k'), { at: null });
 });
 
+const isoToDate = z.codec(z.iso.datetime(), z.date(), {
+  decode: (text) => new Date(text),
+  encode: (date) => date.toISOString(),
+});
+
+test('every write refuses a valid Date that a fallback of the schema would replace', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const { client } = cluster;
+  const at = new Date(5);
+  const orNothing = z.date().optional().catch(undefined);
+  for (const [schema, given, name] of [
+    [z.object({ at: orNothing }), { at }, '"at"'],
+    [z.object({ at: z.date().catch(new Date(0)) }), { at }, '"at"'],
+    [z.date().nullable().catch(null), at, 'the whole value'],
+    [z.array(z.object({ name: z.string().trim(), at: z.date() })).catch([]), [{ name: ' a', at }], '"0"'],
+    [z.object({ at: z.date().transform(Number).catch(0) }), { at }, '"at"'],
+    [z.object({ at: z.union([z.date(), z.any().transform(() => null)]) }), { at }, '"at"'],
+    [z.object({ from: isoToDate, to: orNothing }), { from: at, to: at }, '"to"'],
+    [z.object({ old: orNothing }).transform(({ old }) => ({ at: old })), { old: at }, '"at"'],
+    [v.object({ at: v.fallback(v.nullable(v.date()), null) }), { at }, '"at"'],
+  ] as [StandardSchema, unknown, string][]) {
+    for (const write of Object.values(writes)) {
+      await assert.rejects(write(client.values('', schema), 'k', given, client), {
+        code: 'invalid-value',
+        message: new RegExp(`would lose a Date: the schema replaces ${name}`),
+        hint: /z\.coerce\.date/,
+      });
+    }
+  }
+  assert.equal(await client.get('k'), null);
+});
+
 test('what the schema strips may have an invalid Date or a hidden field', async () => {
   await using cluster = await openTestCluster({ members: 1 });
   const at = new Date(Number.NaN);
@@ -400,16 +432,24 @@ test('ordinary schemas store plain JSON, and a value that is read can be written
   await using cluster = await openTestCluster({ members: 1 });
   const { client } = cluster;
   const [at, iso] = [new Date(5), '1970-01-01T00:00:00.005Z'];
-  const isoToDate = z.codec(z.iso.datetime(), z.date(), {
-    decode: (text) => new Date(text),
-    encode: (date) => date.toISOString(),
-  });
   const inherited = JSON.parse('{"__proto__":{"isAdmin":true},"constructor":1,"toJSON":"a"}');
   const cases: [StandardSchema, given: unknown, stored: unknown][] = [
     [z.object({ a: z.string().optional(), b: z.string().nullish() }), { a: undefined, b: null }, { b: null }],
     [login.transform(({ name, hash }) => ({ name, hash })), { name: 'a' }, { name: 'a' }],
     [z.object({ at: z.iso.datetime() }), { at }, { at: iso }],
     [z.object({ at: isoToDate }), { at }, { at: iso }],
+    [z.object({ at: isoToDate.nullable().catch(null) }), { at, stripped: at }, { at: iso }],
+    [z.array(z.object({ at: isoToDate })).catch([]), [{ at, stripped: at }], [{ at: iso }]],
+    [
+      z
+        .array(isoToDate)
+        .transform((all) => all.toSorted((a, b) => +a - +b))
+        .catch([]),
+      [new Date(6), at],
+      [iso, new Date(6).toJSON()],
+    ],
+    [z.object({ at: z.coerce.date().max(at).catch(at) }), { at: new Date(6) }, { at: iso }],
+    [z.object({ at: z.coerce.date(), id: z.string().default('a') }), { at }, { at: iso, id: 'a' }],
     [z.coerce.date(), 5, iso],
     [v.pipe(v.string(), v.toDate()), at, iso],
     [z.string().trim().toLowerCase().pipe(z.email()).brand('Email'), ' A@B.org', 'a@b.org'],

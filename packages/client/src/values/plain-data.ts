@@ -59,6 +59,14 @@ export function differences(one: unknown, other: unknown): Path[] {
   return paths;
 }
 
+/** Turns each string of `dates` in `json` into a Date, in place, unless `kept` has that string at the same path. */
+export function reviveDates(json: unknown, kept: unknown, dates: ReadonlySet<unknown>): unknown {
+  if (!isObject(json)) return json !== kept && dates.has(json) ? new Date(json as string) : json;
+  for (const [name, field] of Object.entries(json))
+    Reflect.set(json, name, reviveDates(field, fieldAt(kept, [name]), dates));
+  return json;
+}
+
 /** The field at `path`, which may be a getter of a class. Undefined if the value has no such field. */
 export function fieldAt(value: unknown, path: Path): unknown {
   return path.reduce(
