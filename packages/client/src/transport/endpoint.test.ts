@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { inspect } from 'node:util';
 import { toSettings } from '../client-options.ts';
 import { parseEndpoint, parseEndpoints } from './endpoint.ts';
 
@@ -11,18 +12,7 @@ test('parses endpoints with and without a scheme, with host names and IP address
 });
 
 test('the error for a wrong endpoint quotes it', () => {
-  for (const text of [
-    '',
-    'localhost',
-    ':2379',
-    'h:0',
-    'h:65536',
-    'h:x',
-    '::1:2379',
-    'h:1/path',
-    'a b:1',
-    'u@h:1',
-  ]) {
+  for (const text of ['', 'localhost', ':2379', 'h:0', 'h:65536', 'h:x', '::1:2379', 'h:1/path', 'a b:1']) {
     assert.throws(() => parseEndpoint(text), { code: 'invalid-argument', message: /not an endpoint/ }, text);
   }
   assert.throws(() => parseEndpoint('ftp://x:1'), {
@@ -31,11 +21,31 @@ test('the error for a wrong endpoint quotes it', () => {
   });
 });
 
+test('an endpoint with a password is refused without being quoted', () => {
+  for (const text of [
+    'https://root:s3cret@h:1',
+    'root:s3cret@h:1',
+    'redis://:s3cret@h',
+    's3cret@h:1',
+    'h:1,http://root:s3cret,/#x@h:2',
+    'http://h:1?password=s3cret',
+    'unix://root:s3cret@/run/a.sock',
+  ]) {
+    for (const parse of [parseEndpoint, parseEndpoints, (text) => parseEndpoints(text.split(','))])
+      assert.throws(
+        () => parse(text),
+        (error) => /--user/.test(error.hint) && !inspect(error).includes('s3cret'),
+        text,
+      );
+  }
+});
+
 test('parses the URL of a Unix socket, and does not take a host with the name unix for one', () => {
   for (const [text, address, path, isSecure] of [
     ['unix:///run/a b.sock', 'unix:///run/a b.sock', '/run/a b.sock', false],
     ['unix:/run/a.sock', 'unix:///run/a.sock', '/run/a.sock', false],
     [' unix://data/a:1 ', 'unix://data/a:1', 'data/a:1', false],
+    ['unix:///run/a@b/a.sock', 'unix:///run/a@b/a.sock', '/run/a@b/a.sock', false],
     ['unixs://a.sock', 'unixs://a.sock', 'a.sock', true],
     ['unix:2379', 'unix:2379', undefined, true],
   ]) {

@@ -31,6 +31,7 @@ const socketPattern = /^unix(s?):(?:\/\/|(?=\/[^/]))(.+)$/;
  * TLS. `isSecure` says whether an endpoint without a scheme uses TLS. Throws `invalid-argument`.
  */
 export function parseEndpoint(text: string, isSecure = false): Endpoint {
+  refuseSecret(text);
   const [, secure, path] = socketPattern.exec(text.trim()) ?? [];
   if (path !== undefined) {
     const address = `unix${secure}://${path}`;
@@ -57,6 +58,17 @@ export function parseEndpoint(text: string, isSecure = false): Endpoint {
   };
 }
 
+/** Refuses a URL with a login or a query, and does not quote it. The path of a socket may have `@` and `?`. */
+function refuseSecret(text: string): void {
+  const path = socketPattern.exec(text.trim())?.[2];
+  if (!(path === undefined ? /[@?]/.test(text) : /^[^/\\]*:[^/\\]*@/.test(path))) return;
+  const message =
+    'not an endpoint: it has a login or a query, and is not shown because that may be a password';
+  throw new QuorateError('invalid-argument', message, {
+    hint: 'Write only the scheme, the host and the port. Log in with the option user: { name, password }, or with --user on the command line.',
+  });
+}
+
 /** The text that `parseEndpoint` turns into this endpoint. */
 export function formatEndpoint({ address, isSecure, path }: Endpoint): string {
   return isSecure && path === undefined ? `https://${address}` : address;
@@ -72,6 +84,8 @@ export function parseEndpoints(endpoints: string | readonly string[], isSecure =
   const texts = typeof endpoints === 'string' ? endpoints.split(',') : endpoints;
   if (!Array.isArray(texts) || texts.some((text) => typeof text !== 'string'))
     throw new QuorateError('invalid-argument', 'endpoints must be a string or a list of strings', { hint });
+  // A comma in a password splits the URL, and the error for the first part would quote the password's beginning.
+  for (const text of texts) refuseSecret(text);
   const parsed = texts.filter((text) => text.trim() !== '').map((text) => parseEndpoint(text, isSecure));
   if (parsed.length === 0) throw new QuorateError('invalid-argument', 'no endpoint given', { hint });
   return [...new Map(parsed.map((endpoint) => [endpoint.address, endpoint])).values()];
