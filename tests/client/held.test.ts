@@ -160,6 +160,66 @@ test('every method that writes keys is the same with `held` while that lasts, an
     }
   }));
 
+test('every write takes the context of a lock, a leader and a job, and obeys its `held` and its signal', () =>
+  withTestCluster(options, async ({ client }) => {
+    let count = 0;
+    const space = (): QuorateClient => client.namespace(`${(count += 1)}/`);
+    const untouched = await observe(space(), async () => undefined, {});
+    const writes = [clientWrites, viewWrites].flatMap((each) => Object.values(each).flat());
+    // One write passes on nothing but `held`.
+    const passing = writes.filter((write) => !String(write).includes('o.held'));
+    passing.push(
+      (c, o) => c.transact((tx) => tx.put('n', '2', { ...o, keepLease: true })),
+      (c, o) => c.transact((tx) => tx.put('new', '2', { ...o, ttlSeconds: 600 })),
+    );
+    for (const start of [
+      (work) => client.lock('lock', work),
+      (work) => client.lead('leader', work),
+      (work) => client.schedule('job', '0 0 1 1 *', work).then(() => client.jobs.runNow('job')),
+    ]) {
+      const [began, ending] = [Promise.withResolvers<WriteOptions>(), Promise.withResolvers<void>()];
+      const started = start((context) => {
+        began.resolve(context);
+        return ending.promise;
+      });
+      const context = await began.promise;
+      for (const write of passing) {
+        assert.deepEqual(
+          await observe(space(), write, context),
+          await observe(space(), write, {}),
+          String(write),
+        );
+        for (const [change, code] of [
+          [{ held: exists('nothing') }, 'not-owner'],
+          [{ signal: AbortSignal.abort() }, 'cancelled'],
+        ] as const) {
+          const { ending, items } = await observe(space(), write, { ...context, ...change });
+          assert.deepEqual([ending['code'], items], [code, untouched.items], String(write));
+        }
+      }
+      ending.resolve();
+      await (await started)?.close?.();
+    }
+  }));
+
+test('the fields of a context are refused on their own, and by a call without `held`', () =>
+  withTestCluster(options, ({ client }) =>
+    client.lock('lock', async (context) => {
+      const { held, fencingToken, signal } = context;
+      for (const [call, name] of [
+        [() => client.put('k', 'v', { fencingToken } as never), 'fencingToken'],
+        [() => client.put('k', 'v', { ...context, ttl: 60 } as never), 'ttl'],
+        [() => client.transact(() => undefined, { held, attempt: 3 } as never), 'attempt'],
+        [() => client.transact((tx) => tx.put('k', 'v', { held, signal } as never)), 'signal'],
+        [() => client.get('k', context), 'fencingToken'],
+      ] as const)
+        await assert.rejects(call, {
+          code: 'invalid-argument',
+          message: new RegExp(`has no option ${name}`),
+        });
+    }),
+  ));
+
 test('a chunked putMany that loses its lock says what it has written', () =>
   withTestCluster(options, async ({ client }) => {
     // This condition ends with the first chunk.

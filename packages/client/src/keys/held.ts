@@ -16,6 +16,8 @@ export type HeldOptions = {
    * Makes the write conditional: the caller must still own a lock, the leadership of an election, or a run of a job.
    * Pass the `held` property of the lock, leadership or run. If the ownership is lost, nothing is written, and the call
    * rejects with `not-owner`. To write without a condition, leave the option out: `undefined` is refused.
+   *
+   * A call with this option also takes the whole argument of a lock's, a leader's or a job's function as its options.
    */
   readonly held?: Comparison;
 };

@@ -43,6 +43,9 @@ const warningsMax = 64;
  */
 const guardNames: ReadonlySet<string> = new Set(['held', 'ifRevision']);
 
+/** The fields that the context of a lock, a leader or a job has beside `held`. A function that takes `held` takes these too. */
+const contextNames: ReadonlySet<string> = new Set(['signal', 'fencingToken', 'dueAt', 'attempt']);
+
 /**
  * Checks the options of a function, and refuses every option that the function does not have. An option whose value is
  * undefined or null counts as not given, except for the guards `held` and `ifRevision`.
@@ -99,6 +102,7 @@ export class OptionNames<Options extends object> {
       if (rule === true) continue;
       const value = options[name];
       if (!isGiven(value) && !guardNames.has(name)) continue;
+      if (rule === undefined && this.#isOfContext(name, options)) continue;
       const problem =
         rule === undefined
           ? this.#unknownProblem(where, path, name)
@@ -106,6 +110,13 @@ export class OptionNames<Options extends object> {
       if (problem !== null) return problem;
     }
     return null;
+  }
+
+  /** A `fencingToken` without `held` is no context: it would guard nothing. */
+  #isOfContext(name: string, options: object): boolean {
+    return (
+      contextNames.has(name) && this.#rules.has('held') && 'held' in options && 'fencingToken' in options
+    );
   }
 
   #unknownProblem(where: string, path: string, name: string): string {

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { decodeText, toBytes } from '../bytes.ts';
 import type { Clock } from '../clock.ts';
 import type { Comparison } from '../keys/compare.ts';
+import type { WriteOptions } from '../keys/held.ts';
 import { fromWireRange, type KeyRange, nextKey, toWireRange, type WireRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import {
@@ -39,6 +40,8 @@ export class Attempt {
   readonly reads = new ReadSet();
   /** The distinct `held` conditions of this attempt's writes. The whole commit depends on them. */
   readonly guards: Comparison[] = [];
+  /** The signals of the contexts that this attempt's writes have got. If one is aborted, the attempt must not commit. */
+  readonly signals = new Set<AbortSignal>();
   readonly #writes: WriteSet;
   /** The `ifRevision` conditions, keyed by revision and key to deduplicate them. */
   readonly #revisions = new Map<string, RevisionCondition>();
@@ -78,7 +81,8 @@ export class Attempt {
     }
   }
 
-  guard(options: { readonly held?: Comparison | undefined } | null): void {
+  guard(options: Pick<WriteOptions, 'held' | 'signal'> | null): void {
+    if (options?.signal) this.signals.add(options.signal);
     const held = options?.held;
     if (held && !this.guards.some(({ wire }) => isDeepStrictEqual(wire, held.wire))) this.guards.push(held);
   }
