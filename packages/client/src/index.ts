@@ -96,6 +96,7 @@ export type { LiveOptions } from './values/prefix-mirror.ts';
 export type { Live, LiveState, LiveUpdate } from './values/live.ts';
 export type { TxListOptions, TxValuePutOptions, TxValues } from './values/tx-values.ts';
 export type { ValueEntry } from './values/value-entries.ts';
+export type { JsonForm } from './values/json-form.ts';
 export type { StandardSchema } from './values/schema.ts';
 export type {
   UpdateOptions,

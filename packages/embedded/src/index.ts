@@ -36,6 +36,7 @@ export {
   type JobRun,
   type Jobs,
   type JobStatus,
+  type JsonForm,
   type KeyRange,
   KeyValue,
   type KeyValueJson,
