@@ -52,7 +52,7 @@ export type { UserOptions } from './sessions/login.ts';
 export type { Candidacy, LeaderFunction, LeaderTerm, LeadOptions } from './coordination/candidacy.ts';
 export type { RegisterOptions, Registration } from './coordination/registration.ts';
 export type { Leader, Leadership } from './coordination/election.ts';
-export type { HeldOptions, WriteOptions } from './keys/held.ts';
+export type { Guarded, HeldOptions, WriteOptions } from './keys/held.ts';
 export type { Lease, LeaseOptions, LeaseStatus } from './keys/lease.ts';
 export type { Lock, TryLockOptions } from './coordination/lock.ts';
 export { type ManyOptions, type PutManyOptions, transactionOperationsMax } from './keys/many.ts';

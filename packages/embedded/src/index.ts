@@ -26,6 +26,7 @@ export {
   exists,
   type ExpiringPutOptions,
   type Health,
+  type Guarded,
   type HeldLock,
   type HeldOptions,
   type HolderOptions,

@@ -3,7 +3,7 @@ import type { Bytes } from '../bytes.ts';
 import { type CallOptions, callOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { Comparison } from '../keys/compare.ts';
-import { type WriteOptions, writeOptions } from '../keys/held.ts';
+import { type Guarded, type WriteOptions, writeOptions } from '../keys/held.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { isCandidate } from './candidates.ts';
 import { type Ownership, ownerOf, type QueueClient, queuePrefix } from './ownership.ts';
@@ -57,7 +57,7 @@ export class Leadership implements AsyncDisposable {
   }
 
   /** Replaces the leader's value. Rejects with `not-owner` if the leadership is lost. */
-  async proclaim(value: Bytes, options: WriteOptions = {}): Promise<void> {
+  async proclaim<Given>(value: Bytes, options: Guarded<WriteOptions, Given> = {} as never): Promise<void> {
     writeOptions.check('leadership.proclaim', options, arguments[2]);
     await this.#ownership.setValue(value, options);
   }

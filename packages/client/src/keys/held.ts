@@ -25,6 +25,18 @@ export type HeldOptions = {
 /** The options of every call that writes keys. */
 export type WriteOptions = CallOptions & HeldOptions;
 
+/**
+ * `Options`, in which `held` and `ifRevision` must not be undefined if the argument has them. An optional property alone
+ * allows that. The compiler infers `Given` from the argument through the first branch, which is never taken: as a part
+ * of the result, `Given` would let misspelt options pass.
+ */
+export type Guarded<Options, Given> = Options &
+  ([Given] extends [never]
+    ? Given
+    : Defined<Given, { held: Comparison }> & Defined<Given, { ifRevision: number }>);
+
+type Defined<Given, Guard> = [Given] extends [Record<keyof Guard, unknown>] ? Guard : unknown;
+
 export const heldNames: NameList<HeldOptions> = {
   held: {
     findNestedProblem: (where, path, value) =>

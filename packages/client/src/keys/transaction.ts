@@ -4,7 +4,7 @@ import type { Caller } from '../calls/caller.ts';
 import type { UnaryCall } from '../calls/prepared-call.ts';
 import { reserveLevelOf } from '../calls/reserve-option.ts';
 import type { Comparison } from './compare.ts';
-import { notOwner, sendIfHeld, type WriteOptions, writeOptions } from './held.ts';
+import { type Guarded, notOwner, sendIfHeld, type WriteOptions, writeOptions } from './held.ts';
 import { rejectAsUnsupported } from './increment.ts';
 import { fromWireRange } from './key-range.ts';
 import {
@@ -88,7 +88,7 @@ export class Transaction {
    * - A transaction that writes, and has conditions or `else` operations, is nested in one that checks `held`. This
    *   lowers its limits from 128 to 127 conditions, and to 127 operations in each list.
    */
-  async commit(options: WriteOptions = {}): Promise<TransactionResult> {
+  async commit<Given>(options: Guarded<WriteOptions, Given> = {} as never): Promise<TransactionResult> {
     writeOptions.check('commit', options, arguments[1]);
     const { request, isRead } = toTxnRequest(this.#parts);
     const { held } = options;
