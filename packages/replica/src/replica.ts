@@ -215,7 +215,10 @@ export class Replica {
   }
 
   /** @internal Checks the chain of the continuous backup. Null if the member has no such backup. */
-  get chainChecker(): { readonly checkChain: CheckChain } | null {
+  get chainChecker(): {
+    readonly checkChain: CheckChain;
+    exposedChains(signal: AbortSignal): Promise<readonly string[]>;
+  } | null {
     return this.#shipper;
   }
 

@@ -27,6 +27,19 @@ for (const given of [null, key]) {
     assert.ok((await seal(given, Buffer.alloc(100_000, 'text'))).length < 1_000);
   });
 
+  test(`the header of ${kind} object says so to a reader with any key, unless it is damaged`, async () => {
+    const sealed = await seal(given, Buffer.from('content'));
+    assert.equal(createSealer(given).hasKey, given !== null);
+    for (const sealer of [createSealer(null), createSealer(otherKey)]) {
+      const isEncrypted = async (bytes: Buffer) => sealer.isEncrypted('a/b', Readable.from([bytes]));
+      assert.equal(await isEncrypted(sealed.subarray(0, 60)), given !== null);
+      await assert.rejects(isEncrypted(sealed.subarray(0, 59)), { code: 'damaged' });
+      const flipped = Buffer.from(sealed);
+      flipped[12] ^= 1;
+      await assert.rejects(isEncrypted(flipped), { code: 'damaged' });
+    }
+  });
+
   test(`${kind} object that is cut, altered, extended or renamed is damaged`, async () => {
     const sealed = await seal(given, Buffer.from('content'));
     for (let at = 0; at < sealed.length; at++) {

@@ -25,7 +25,21 @@ type FrameGuard = {
 
 /** The envelope of the backup's FORMAT.md. `key` is from `parseBackupKey`. Compression runs on other threads. */
 export function createSealer(key: Uint8Array | null): Sealer {
-  return { seal: (name, content) => seal(key, name, content), open: (name, bytes) => open(key, name, bytes) };
+  return {
+    hasKey: key !== null,
+    seal: (name, content) => seal(key, name, content),
+    open: (name, bytes) => open(key, name, bytes),
+    isEncrypted,
+  };
+}
+
+async function isEncrypted(name: string, sealed: ObjectContent): Promise<boolean> {
+  const input = new ByteQueue(sealed);
+  try {
+    return (await readHeader(input, name)).readUInt32LE(12) !== 0;
+  } finally {
+    await input.close();
+  }
 }
 
 async function* seal(key: Uint8Array | null, name: string, content: ObjectContent): AsyncGenerator<Buffer> {
@@ -59,14 +73,10 @@ async function* seal(key: Uint8Array | null, name: string, content: ObjectConten
 
 async function* open(key: Uint8Array | null, name: string, sealed: ObjectContent): AsyncGenerator<Buffer> {
   const input = new ByteQueue(sealed);
-  const take = async (length: number): Promise<Buffer> => {
-    const bytes = await input.take(length);
-    if (bytes.length < length) throw damagedObject(name, `it is cut off after ${input.takenBytes} bytes`);
-    return bytes;
-  };
+  const take = async (length: number): Promise<Buffer> => takeWhole(input, length, name);
   try {
-    const header = await take(headerBytes);
-    checkHeader(key, header, name);
+    const header = await readHeader(input, name);
+    checkKey(key, header, name);
     const guard = guardOf(key, header, name);
     for (let number = 0, isLast = false; !isLast; number++) {
       const cause = number === 0 ? 'altered or renamed' : 'altered';
@@ -93,7 +103,14 @@ async function decompress(payload: Buffer, name: string): Promise<Buffer> {
   }
 }
 
-function checkHeader(key: Uint8Array | null, header: Buffer, name: string): void {
+async function takeWhole(input: ByteQueue, length: number, name: string): Promise<Buffer> {
+  const bytes = await input.take(length);
+  if (bytes.length < length) throw damagedObject(name, `it is cut off after ${input.takenBytes} bytes`);
+  return bytes;
+}
+
+async function readHeader(input: ByteQueue, name: string): Promise<Buffer> {
+  const header = await takeWhole(input, headerBytes, name);
   if (header.toString('latin1', 0, 8) !== magic) throw damagedObject(name, 'it does not start like a backup');
   if (crc32(header.subarray(0, -4)) !== header.readUInt32LE(headerBytes - 4)) {
     throw damagedObject(name, 'its header does not match its CRC');
@@ -105,6 +122,10 @@ function checkHeader(key: Uint8Array | null, header: Buffer, name: string): void
       `the object ${name} has backup format ${version}, and this release reads up to ${formatVersion}: use the release that wrote it, or a newer one`,
     );
   }
+  return header;
+}
+
+function checkKey(key: Uint8Array | null, header: Buffer, name: string): void {
   const refuse = (problem: string): BackupError => new BackupError('key', `the object ${name} ${problem}`);
   const id = header.toString('hex', 16, 24);
   if (header.readUInt32LE(12) === 0) {

@@ -14,6 +14,7 @@ import type { Timestamps } from '../time/timestamps.ts';
 import { AppliedLog, witnessMaxEntries } from './applied-log.ts';
 import { UnshippedWrites } from './unshipped-writes.ts';
 import { type ChainCheck, checkChain } from './chain-check.ts';
+import { ChainEncryption } from './chain-encryption.ts';
 import { ChainFinder, type OwnChain } from './chain-finder.ts';
 import { ChainTimelines } from './chain-timelines.ts';
 import { listChains, nameChain } from './chain-names.ts';
@@ -47,6 +48,7 @@ export class Shipper implements Feature {
   readonly #log: AppliedLog;
   readonly #timelines: ChainTimelines;
   readonly #finder: ChainFinder;
+  readonly #encryption: ChainEncryption;
   readonly #staleCheck: StaleCheck;
   readonly #uploader: Uploader;
   readonly #retention: Retention;
@@ -80,6 +82,7 @@ export class Shipper implements Feature {
     this.#timestamps = timestamps;
     this.#timelines = new ChainTimelines(driver, options);
     this.#finder = new ChainFinder(driver, options, this.#log, this.#timelines);
+    this.#encryption = new ChainEncryption(driver, options, this.#finder.own);
     this.#staleCheck = new StaleCheck(driver, options, {
       ...parts,
       log: this.#log,
@@ -145,6 +148,12 @@ export class Shipper implements Feature {
     const check = await checkChain(this.#options.bucket, chain, this.#driver.clock, signal);
     if (check.kind === 'broken') this.#schedule.requestAudit();
     return check;
+  }
+
+  /** See `ChainEncryption.exposedChains`. Empty unless this member leads. Rejects with a BucketError or a BackupError. */
+  async exposedChains(signal: AbortSignal): Promise<readonly string[]> {
+    if (this.#role.term === null) return [];
+    return this.#encryption.exposedChains({ signal, progressed: () => signal.throwIfAborted() });
   }
 
   applied(batch: AppliedBatch): void {
@@ -374,6 +383,8 @@ export class Shipper implements Feature {
     // Until it applies an entry of its term, a leader may not have replayed its history id and its cluster version.
     const isInOffice = store.appliedTerm === this.#role.term;
     const freshness = isInOffice ? await this.#staleCheck.check(found, attempt) : null;
+    if (this.#role.name === 'searching' && isInOffice && freshness !== 'stale')
+      await this.#encryption.refuseUploadInClear(attempt);
     attempt.progressed();
     const [role, state] = [this.#role, this.#state];
     if (freshness === 'stale') return;
@@ -427,6 +438,7 @@ export class Shipper implements Feature {
   async #begin(attempt: Attempt): Promise<void> {
     const { store, clock, random, options, electionTimeoutMs } = this.#driver;
     const { bucket } = this.#options;
+    await this.#encryption.refuseUploadInClear(attempt);
     const newest = (await listChains(bucket, options.clusterId, attempt)).at(-1);
     await new Succession(this.#driver, this.#options).announce(attempt);
     // A deposed leader must not begin a chain, which would seem to be the newest.
@@ -505,6 +517,7 @@ export class Shipper implements Feature {
     for (let chain = this.#chain; chain?.isAhead === false; chain = this.#chain) {
       if (chain.end.index >= appliedIndex || this.#pendingSinceMs === null) return;
       if (!this.#staleCheck.mayContinue(chain)) return;
+      if (!this.#isShipping) await this.#encryption.refuseUploadInClear(attempt);
       if (!(await this.#sendSegment(chain, attempt))) return;
     }
   }

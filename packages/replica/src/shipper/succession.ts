@@ -34,7 +34,7 @@ export class Succession {
     // It is too late once this cluster has uploaded: a new record would cover what a replaced cluster has written
     // since.
     if (own !== undefined) return this.#warnOfReuse([own], store.revision);
-    const records = await this.#list(attempt);
+    const records = await this.list(attempt);
     const wallMs = Math.floor(clock.wallMs());
     const replaced = new Set([...origin.replaces, sourceId]);
     const lasts: (Stored | undefined)[] = [];
@@ -60,7 +60,7 @@ export class Succession {
    * show that it runs.
    */
   async disputeClaims(attempt: Attempt): Promise<void> {
-    for (const claim of undisputed(await this.#list(attempt))) {
+    for (const claim of undisputed(await this.list(attempt))) {
       if (claim.replacedId === this.#driver.options.clusterId) await this.#dispute(claim, attempt);
     }
   }
@@ -95,7 +95,8 @@ export class Succession {
     return undefined;
   }
 
-  async #list(attempt: Attempt): Promise<readonly RestoreRecord[]> {
+  /** All records in the bucket. */
+  async list(attempt: Attempt): Promise<readonly RestoreRecord[]> {
     const records: RestoreRecord[] = [];
     const listing = this.#options.bucket.list(restoresPrefix, {}, attempt.signal);
     for await (const { name } of withProgress(listing, attempt)) {

@@ -2,9 +2,20 @@ import { BackupError, type Bucket, readCatalog, type Sealer } from '@quorate/bac
 import { BackupReader, type BackupSource, type ChainFilter } from '@quorate/backup/reader';
 import { MemoryEngine } from '@quorate/kv';
 
-/** A sealer that only prefixes the content with one byte for the key, so it needs no thread and no randomness. */
-export function plainSealer(key = 0): Sealer {
+const noKey = 255;
+
+/**
+ * A sealer that only prefixes the content with one byte for the key, so it needs no thread and no randomness. Null
+ * stands for a backup in clear.
+ */
+export function plainSealer(given: number | null = 0): Sealer {
+  const key = given ?? noKey;
   return {
+    hasKey: given !== null,
+    async isEncrypted(name, sealed) {
+      for await (const [first] of sealed) if (first !== undefined) return first !== noKey;
+      throw new BackupError('damaged', `${name} is empty`);
+    },
     async *seal(_name, content) {
       yield Uint8Array.of(key);
       yield* content instanceof Uint8Array ? [content] : content;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { backupVerdict } from './backup-verdict.ts';
+import { backupVerdict, exposureConcerns } from './backup-verdict.ts';
 
 const moment = (revision: number) => ({ revision, timeMs: revision });
 const backup = {
@@ -40,4 +40,11 @@ test('an earlier gap is a warning, and the backup holds only what follows it', (
 
 test('a leader that cannot look does not report a sound backup', () => {
   assert.match(backupVerdict(backup, { problem: 'denied' }).backup?.problem ?? '', /denied/);
+});
+
+test('chains in clear beside an encrypted one are a warning that names the first three', () => {
+  assert.deepEqual(exposureConcerns({ exposed: [] }), []);
+  const [concern] = exposureConcerns({ exposed: ['7/a/', '7/b/', '7/c/', '7/d/'] });
+  assert.equal(concern?.isFailure, false);
+  assert.match(concern.text, /in clear beside an encrypted chain: 7\/a\/, 7\/b\/, 7\/c\/, and 1 more$/);
 });

@@ -6,6 +6,8 @@ export type Listing = {
   readonly chain?: string;
   /** Null unless the member writes the backup. */
   readonly check?: ChainCheck | null;
+  /** The folders of the chains in clear that lie beside an encrypted one. */
+  readonly exposed?: readonly string[];
   /** Why the bucket could not be listed. */
   readonly problem?: string;
 };
@@ -54,4 +56,21 @@ export function backupVerdict(backup: BackupState | undefined, { check, problem 
             `${cause} "quorate backup list" shows what is left.`,
           ),
   };
+}
+
+const namedMax = 3;
+
+/** Names the chains that let anybody read what the encrypted ones protect. */
+export function exposureConcerns({ exposed = [] }: Listing): readonly diagnostics.Concern[] {
+  if (exposed.length === 0) return [];
+  const more = exposed.length > namedMax ? `, and ${exposed.length - namedMax} more` : '';
+  return [
+    {
+      check: 'backup',
+      isFailure: false,
+      text: `the backup has data in clear beside an encrypted chain: ${exposed.slice(0, namedMax).join(', ')}${more}`,
+      advice:
+        'Whoever can read the backup needs no key for that data. Give every member the key, and delete these folders when you no longer need to restore from them.',
+    },
+  ];
 }

@@ -6,7 +6,7 @@ import type { MemberAddress } from '@quorate/raft';
 import { type Call, PeerCallError, type Replica, ReplicaError } from '@quorate/replica';
 import type { FileSystem } from '@quorate/storage';
 import type { PeerLinks } from '../../network/peer/peer-links.ts';
-import { backupVerdict, type Listing } from './backup-verdict.ts';
+import { backupVerdict, exposureConcerns, type Listing } from './backup-verdict.ts';
 import type { Checkup } from './checkup.ts';
 import { probeDisk, unexaminedDisk } from './disk-probe.ts';
 import { explainSilence } from './silent-peer.ts';
@@ -75,7 +75,8 @@ export class Diagnosis {
     const peers = await Promise.all(others.map((peer) => this.#ping(peer)));
     const disk = await this.#examineDisk();
     const listed = await listing;
-    const { backup, concerns } = backupVerdict(remembered, listed);
+    const { backup, concerns: losses } = backupVerdict(remembered, listed);
+    const concerns = [...losses, ...exposureConcerns(listed)];
     this.#options.checkup?.failing.note({ disk, peers, concerns });
     const found = [...(this.#options.checkup?.concerns() ?? []), ...concerns];
     const { leaderPriority } = member.health;
@@ -102,9 +103,10 @@ export class Diagnosis {
     this.#listing ??= Promise.all([
       bucket.newestChain(member.status().clusterId, abort.signal),
       member.chainChecker?.checkChain(abort.signal) ?? null,
+      member.chainChecker?.exposedChains(abort.signal) ?? [],
     ])
       .then(
-        ([chain, check]) => ({ chain, check }),
+        ([chain, check, exposed]) => ({ chain, check, exposed }),
         (error: unknown) => ({ problem: messageOf(error) }),
       )
       .finally(() => {
