@@ -1,4 +1,4 @@
-/** The environment variables of commands that send requests to a cluster. Members have others. */
+/** The environment variables of commands that send requests to a cluster. Members overlook them (see `unknownVariables`). */
 export const clientVariables = {
   endpoints: 'QUORATE_ENDPOINTS',
   cacert: 'QUORATE_CACERT',
@@ -6,6 +6,4 @@ export const clientVariables = {
   key: 'QUORATE_KEY',
   user: 'QUORATE_USER',
   password: 'QUORATE_PASSWORD',
-  /** For bin/pinned-node.js. */
-  noNodeDownload: 'QUORATE_NO_NODE_DOWNLOAD',
 } as const;

@@ -1,7 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseConfiguration, type ParsedConfiguration } from '@quorate/server/configuration';
-import { clientVariables } from '../connection/client-variables.ts';
 import type { Context } from '../context.ts';
 
 /** The configuration of a member, from flags, variables and its file. Throws a ConfigurationError. */
@@ -14,7 +13,7 @@ export function readConfiguration(
     isForAnyMember,
     isForRestore,
     flags,
-    environment: memberEnvironment(context),
+    environment: context.environment,
     readFile: (path) => readFileSync(resolve(context.directory, path)),
     hasData: (dataDir) => existsSync(resolve(dataDir, 'identity.json')),
   });
@@ -28,10 +27,4 @@ export function flagsOf<Key extends string>(
   return keys.flatMap((key) =>
     options[key] === undefined ? [] : `--${key.replaceAll(/[A-Z]/g, '-$&').toLowerCase()}=${options[key]}`,
   );
-}
-
-/** The variables without those of clients, which would look like misspelt ones. */
-function memberEnvironment({ environment }: Context): Context['environment'] {
-  const others = new Set<string>(Object.values(clientVariables));
-  return Object.fromEntries(Object.entries(environment).filter(([name]) => !others.has(name)));
 }

@@ -118,7 +118,8 @@ function byKey(entries: readonly YamlEntry[], warnings: string[]): ReadonlyMap<s
   return found;
 }
 
-function saysSomething(value: unknown): boolean {
+/** Whether ignoring a value could make a difference: it is neither empty nor false. */
+export function saysSomething(value: unknown): boolean {
   const text = anyText.parseFileValue(value);
   return text !== '' && fileBoolean(text) !== false;
 }

@@ -60,7 +60,7 @@ These start etcd, but not a member:
 
 | What | Reason |
 |---|---|
-| An unknown key with a value, if it is about security or resembles an option for TLS, listening, tokens, auditing, backups, \`data-dir\` or the initial cluster | the member would run without the protection, the data or the cluster that the file asks for |
+| An unknown key or \`QUORATE_\` variable with a value, if it is about security or resembles an option for TLS, listening, tokens, auditing, backups, \`data-dir\` or the initial cluster | the member would run without the protection, the data or the cluster that the file asks for |
 | \`client-cert-auth\` or \`peer-client-cert-auth\` with an \`https://\` URL and no CA file | etcd then admits any certificate from a CA of the system, and with \`auto-tls\` demands none. To trust the system's CAs, name their bundle as the CA file |
 | A revocation list, allowed names or allowed hosts with an \`https://\` URL and no CA file | there is no verified certificate to check |
 | A host in \`initial-advertise-peer-urls\` that does not resolve to this member's host in \`initial-cluster\`, although it has data | the member cannot tell at which of them it is called; correct \`initial-cluster\`, or leave it out |

@@ -393,18 +393,6 @@ test('every mistake is reported at once', () => {
   );
 });
 
-test('a misspelt variable causes a warning, and other variables do not', () => {
-  const environment = {
-    QUORATE_DATADIR: 'x',
-    QUORATE_SERVICE_HOST: '10.0.0.1',
-    QUORATE_ENDPOINTS: 'x',
-    PATH: '/bin',
-  };
-  assert.deepEqual(parse({ environment }).warnings, [
-    'QUORATE_DATADIR is no option; did you mean QUORATE_DATA_DIR?',
-  ]);
-});
-
 test('every size takes the binary units of Kubernetes', () => {
   for (const [flag, key, text, bytes] of [
     ['--quota-backend-bytes', 'quotaBackendBytes', '8Gi', 8 * 2 ** 30],

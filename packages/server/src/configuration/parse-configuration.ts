@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { advice, adviceOf, decodeTextFile, nearestName, setting, type Wording } from '@quorate/text';
+import { advice, adviceOf, decodeTextFile, setting, type Wording } from '@quorate/text';
 import { messageOf } from '@quorate/protocol/realms';
 import { readCommandLine } from './command-line.ts';
 import { ConfigurationError, MalformedValue, type Problem } from './configuration-error.ts';
@@ -23,13 +23,14 @@ import {
 } from './given-values.ts';
 import { guessedClientUrls } from './guessed-client-urls.ts';
 import { openStoreProblems } from './open-store.ts';
-import { environmentVariableOf, type Option } from './option.ts';
+import type { Option } from './option.ts';
 import { configFileOption, options, type OptionKey, type StatedOptions } from './options.ts';
 import { type Origins, withOrigins } from './origins.ts';
 import { misfitOfInitialCluster } from './own-peer-url.ts';
 import { idleValues, riskyValues } from './risky-values.ts';
 import { withSecretDefaults } from './secret-defaults.ts';
 import { completeConfiguration, dataDirOf, type ServerConfiguration } from './server-configuration.ts';
+import { unknownVariables } from './unknown-variables.ts';
 import { unsafeBackupProblems } from './unsafe-backup.ts';
 import { anyText } from './value-type.ts';
 
@@ -60,7 +61,7 @@ export type ConfigurationSources = {
 export type ParsedConfiguration = {
   readonly configuration: ServerConfiguration;
   /**
-   * Probable mistakes that do not prevent the start, one line each: a misspelt `QUORATE_` variable, a flag of etcd
+   * Probable mistakes that do not prevent the start, one line each: a harmless misspelt variable, a flag of etcd
    * without effect, a value that means something else to etcd, or a very large quota.
    */
   readonly warnings: readonly string[];
@@ -91,12 +92,19 @@ export function readConfiguration(sources: ConfigurationSources): {
   const { environment } = sources;
   const commandLine = readCommandLine(sources.flags, [...optionNames, configFileOption.name], switches);
   const flags = commandLine.values;
-  const path = findValue(configFileOption.name, { flags, environment, file: emptyFile });
+  const withoutFile = { flags, environment, file: emptyFile };
+  const path = findValue(configFileOption.name, withoutFile);
   const hasFile = path !== null && !isEmpty(path);
   const file = hasFile ? readFile(readValue(path, anyText), sources.readFile) : emptyFile;
+  const unknown = unknownVariables(environment);
   const findings: Findings = {
-    problems: [...commandLine.problems, ...markedVariables(environment), ...file.problems],
-    warnings: [...misspeltVariables(environment), ...commandLine.warnings, ...(file.warnings ?? [])],
+    problems: [
+      ...commandLine.problems,
+      ...markedVariables(environment),
+      ...unknown.problems,
+      ...file.problems,
+    ],
+    warnings: [...unknown.warnings, ...commandLine.warnings, ...(file.warnings ?? [])],
   };
   const given = { flags, environment, file };
   const stated: Partial<Record<OptionKey, unknown>> = {};
@@ -305,24 +313,6 @@ function readFile(path: string, read: (path: string) => Buffer): ConfigurationFi
     allowsInvalidBytes: true,
   });
   return readConfigurationFile(path, text, [...optionNames, ...etcdOnly]);
-}
-
-/**
- * Warns about variables whose names are similar to that of an option. Other variables are ignored: Kubernetes sets
- * `QUORATE_SERVICE_HOST` for a service called quorate, and the client has its own variables.
- */
-function misspeltVariables(environment: ConfigurationSources['environment']): readonly string[] {
-  const known = new Set(
-    [...optionNames, configFileOption.name].map((name) => environmentVariableOf({ name })),
-  );
-  const warnings: string[] = [];
-  for (const variable of Object.keys(environment)) {
-    if (!variable.startsWith('QUORATE_') || known.has(variable)) continue;
-    const nearest = nearestName(variable.slice('QUORATE_'.length), optionNames);
-    if (nearest === null) continue;
-    warnings.push(`${variable} is no option; did you mean ${environmentVariableOf({ name: nearest })}?`);
-  }
-  return warnings;
 }
 
 /** The byte order mark of a file of variables becomes a part of the first name, which would hide that option. */

@@ -53,9 +53,9 @@ function emptyLimits(stated: StatedOptions, given: GivenValues): readonly Proble
 }
 
 /** Kubernetes sets such variables for each service, also for one called `quorate-backup-key`. */
-const serviceVariable = /_(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT(_\d+_.+)?)$/;
+export const serviceVariable = /_(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT(_\d+_.+)?)$/;
 
-function resemblesKeyVariable(variable: string): boolean {
+export function resemblesKeyVariable(variable: string): boolean {
   if (serviceVariable.test(variable)) return false;
   // `trim` also removes the byte order mark of an environment file.
   const name = variable.trim().replace(/^ETCD_/, 'QUORATE_');
