@@ -4,6 +4,7 @@ import { type Command, CommanderError } from 'commander';
 import { CliError, usageError } from './cli-error.ts';
 import { refuseRepeatedSelectors } from './command-setup.ts';
 import type { Context } from './context.ts';
+import { refuseKeysForPaths } from './key-for-path.ts';
 import { exitCodeOf, exitCodes } from './exit-code.ts';
 import { shown, shownMessage } from './format/cells.ts';
 import { hintForOtherName } from './other-names.ts';
@@ -17,6 +18,7 @@ export async function runProgram(
 ): Promise<number> {
   try {
     refuseRepeatedSelectors(program);
+    refuseKeysForPaths(program, context.directory);
     if (args[0] === 'help' && args.length > 2) subcommandOf(program, args.slice(1))?.help();
     await program.parseAsync(args, { from: 'user' });
     return exitCodes.ok.code;

@@ -174,7 +174,8 @@ function membersProblem(members: unknown): string | null {
   const wrong = entries.find(([, address]) => !isText(address) || !/^[^/]+:\d+\/?$/.test(address.trim()));
   if (wrong === undefined) return null;
   const [name, address] = wrong;
-  const got = isText(address) ? `"${address}"` : kindOf(address);
+  // An address with `@` may have a password.
+  const got = isText(address) && !address.includes('@') ? `"${address}"` : kindOf(address);
   return `the address of ${name} must be host:port without a scheme, such as '127.0.0.1:7001'; got ${got}`;
 }
 

@@ -1,7 +1,7 @@
 export * from './advice.ts';
 export type { Term } from './advice-terms.ts';
 export { canonicalUrl, namesHost, sameUrl } from './files/host-names.ts';
-export { hasSecretText } from './files/secret-text.ts';
+export { hasSecretText, looksLikeKey } from './files/secret-text.ts';
 export { certificateBlocks, type PemBlock, PemError, pemBlocks, pemText } from './files/pem-file.ts';
 export { decoderFor, decodeTextFile, notUtf8 } from './files/text-file.ts';
 export { type DurationUnit, formatDuration, parseDuration } from './duration.ts';

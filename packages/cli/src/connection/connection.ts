@@ -7,6 +7,7 @@ import { clientVariables } from './client-variables.ts';
 import { defaultClientPort, endpointsIn, findLocalCluster } from './cluster-note.ts';
 import type { Context } from '../context.ts';
 import { parseDuration } from '../format/units.ts';
+import { resolveFile } from '../key-for-path.ts';
 import { explainDenial } from './denial.ts';
 import { loginName, type LoginOptions } from './login-name.ts';
 import type { KnownUser, Passwords } from './password.ts';
@@ -154,7 +155,7 @@ export function tlsOf(
 ): { readonly tls?: TlsOptions } {
   const file = (option: string | undefined, variable: string): string | undefined => {
     const path = option ?? (environment[variable] || undefined);
-    return path === undefined ? undefined : resolve(directory, path);
+    return path === undefined ? undefined : resolveFile(variable, path, directory);
   };
   const given = {
     ca: file(options.cacert, clientVariables.cacert),
@@ -173,8 +174,9 @@ export function secretFileOf(
   { environment, directory }: Context,
 ): string | undefined {
   if (clusterSecretFile === null) return undefined;
-  const path = clusterSecretFile ?? (environment['QUORATE_CLUSTER_SECRET_FILE'] || undefined);
-  return path === undefined ? undefined : resolve(directory, path);
+  const variable = 'QUORATE_CLUSTER_SECRET_FILE';
+  const path = clusterSecretFile ?? (environment[variable] || undefined);
+  return path === undefined ? undefined : resolveFile(variable, path, directory);
 }
 
 /** Like `tlsOf`, with a certificate for root if there is a cluster secret. Options go before variables, then files before the secret. */

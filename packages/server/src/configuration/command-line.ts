@@ -35,7 +35,8 @@ export function readCommandLine(
     const etcdFlag = findEtcdFlag(stated);
     const stands = switches.includes(stated) || (etcdFlag !== null && isSwitch(etcdFlag));
     const next = flags[position + 1];
-    const takesNext = assigned === undefined && !stands && next !== undefined && !next.startsWith('--');
+    // PEM begins with five dashes. As a value, it is refused without being quoted.
+    const takesNext = assigned === undefined && !stands && next !== undefined && !/^--(?!-)/.test(next);
     if (takesNext) position += 1;
     const name = names.includes(stated) ? stated : etcdFlag?.name;
     if (name === undefined) {

@@ -22,6 +22,7 @@ import {
   readValue,
 } from './given-values.ts';
 import { guessedClientUrls } from './guessed-client-urls.ts';
+import { refuseMisplacedSecrets } from './misplaced-secrets.ts';
 import { openStoreProblems } from './open-store.ts';
 import type { Option } from './option.ts';
 import { configFileOption, options, type OptionKey, type StatedOptions } from './options.ts';
@@ -93,9 +94,11 @@ export function readConfiguration(sources: ConfigurationSources): {
   const commandLine = readCommandLine(sources.flags, [...optionNames, configFileOption.name], switches);
   const flags = commandLine.values;
   const withoutFile = { flags, environment, file: emptyFile };
+  refuseMisplacedSecrets(withoutFile);
   const path = findValue(configFileOption.name, withoutFile);
   const hasFile = path !== null && !isEmpty(path);
   const file = hasFile ? readFile(readValue(path, anyText), sources.readFile) : emptyFile;
+  refuseMisplacedSecrets({ flags: new Map(), environment: {}, file });
   const unknown = unknownVariables(environment);
   const findings: Findings = {
     problems: [
