@@ -268,6 +268,7 @@ describe('quorate migrate', { skip: missingCommand('etcd', 'etcd-server') }, () 
     assert.match((await world.run(['--output-dir=taken'])).stderr, /taken exists already/);
     await world.report(0, ...members(2), '--output-dir=two');
     assert.deepEqual((await readdir(join(directory, 'two'))).sort(), [
+      '.gitignore',
       'etcd.snapshot',
       'n0.quorate',
       'n1.quorate',

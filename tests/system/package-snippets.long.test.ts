@@ -36,7 +36,7 @@ test('certificates', async () => {
   await runSnippet(
     new Guide('packages/certificates/README.md').block('issueMember').replace('./certs', at('certs')),
   );
-  assert.deepEqual(await readdir(at('certs')), ['alice.crt', 'alice.key', 'ca.crt', 'ca.key']);
+  assert.deepEqual(await readdir(at('certs')), ['.gitignore', 'alice.crt', 'alice.key', 'ca.crt', 'ca.key']);
 });
 
 test('kv', async () => {

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { mkdir, readdir, readFile, stat } from 'node:fs/promises';
+import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { id_kp_serverAuth } from '@peculiar/asn1-x509';
 import {
@@ -159,7 +159,11 @@ export class CertificateDirectory {
   }
 
   async #create(): Promise<void> {
-    await attempt(`cannot create ${this.path}`, () => mkdir(this.path, { recursive: true, mode: 0o700 }));
+    await attempt(`cannot create ${this.path}`, async () => {
+      const isNew = (await mkdir(this.path, { recursive: true, mode: 0o700 })) !== undefined;
+      // Keeps `git add` from taking the keys. A directory that existed may be the user's project.
+      if (isNew) await writeFile(join(this.path, '.gitignore'), '*\n');
+    });
   }
 
   async #revoked(): Promise<ReadonlySet<bigint>> {

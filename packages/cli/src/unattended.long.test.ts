@@ -72,7 +72,7 @@ test('under the conditions of cron, a command does its work, and its exit code t
   }
   assert.equal((await client.get('n'))?.text(), '4');
   const restored = await readdir(join(directory, 'restored'));
-  assert.deepEqual(restored.toSorted(), ['identity.json', 'lock', 'log', 'snapshot', 'state']);
+  assert.deepEqual(restored.toSorted(), ['.gitignore', 'identity.json', 'lock', 'log', 'snapshot', 'state']);
 });
 
 test('a cluster without a terminal outlives a hangup and the reader of its output', {

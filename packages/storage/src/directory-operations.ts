@@ -9,16 +9,16 @@ import { diskErrorCode, toStorageError } from './storage-error.ts';
  */
 export const draftPrefix = '.quorate-draft-';
 
-/** Creates a directory and its missing parents. Their names are not durable yet. */
-export async function createDirectories(fileSystem: FileSystem, path: string): Promise<void> {
+/** Creates a directory and its missing parents. Their names are not durable yet. Resolves to false if it exists. */
+export async function createDirectories(fileSystem: FileSystem, path: string): Promise<boolean> {
   const parent = dirname(path);
   try {
-    await fileSystem.makeDirectory(path);
+    return await fileSystem.makeDirectory(path);
   } catch (error) {
     if (diskErrorCode(error) !== 'ENOENT' || parent === path) throw toStorageError(error, 'creating', path);
     await createDirectories(fileSystem, parent);
     // Try only once more: in some places the parent exists, and creating a directory still fails with ENOENT.
-    await fileSystem.makeDirectory(path).catch((again: unknown) => {
+    return fileSystem.makeDirectory(path).catch((again: unknown) => {
       throw toStorageError(again, 'creating', path);
     });
   }

@@ -18,5 +18,6 @@ export { diskErrorCode } from './storage-error.ts';
 export { crc32 } from 'node:zlib';
 export { discardMember, finishReplacement, type LogPlace, replaceOwner } from './data-directory.ts';
 export { createDirectories, removeMark, writeMark } from './directory-operations.ts';
+export { createIgnoredDirectory, gitIgnore, ignoreInGit } from './git-ignore.ts';
 export { abandonRestore, hasUnfinishedRestore, plainPath } from './unfinished-restore.ts';
 export { findLog } from './recovery.ts';

@@ -7,6 +7,7 @@ import {
   writeMark,
 } from './directory-operations.ts';
 import type { FileSystem } from './file-system.ts';
+import { gitIgnoreDraft, ignoreInGit } from './git-ignore.ts';
 import { parseSegmentName, removeIfPresent } from './segment.ts';
 import { diskErrorCode, StorageError, toStorageError } from './storage-error.ts';
 
@@ -77,6 +78,7 @@ export async function createMarkedDirectory(fileSystem: FileSystem, path: string
   const staging = `${path}.quorate-restoring`;
   try {
     await createDirectories(fileSystem, staging);
+    await ignoreInGit(fileSystem, staging, gitIgnoreDraft);
     await writeMark(fileSystem, `${staging}/${restoreMark}`);
     await fileSystem.rename(staging, path);
     return true;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readdir, rm, utimes, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
@@ -30,6 +30,13 @@ describe('a bucket in a folder', () => {
     assert.deepEqual(await readdir(drafts), ['new']);
     await bucket.remove('a/b/c');
     assert.deepEqual((await readdir(root)).toSorted(), ['.drafts', 'empty']);
+  });
+
+  test('makes Git ignore a folder that it creates, and does not list that file', async (context) => {
+    const { root, bucket } = await open(context);
+    await bucket.create('a/b', Buffer.of(1));
+    assert.equal(await readFile(join(root, '.gitignore'), 'utf8'), '*\n');
+    assert.deepEqual(await listNames(bucket, ''), ['a/b']);
   });
 
   test('says why it cannot write', async (context) => {

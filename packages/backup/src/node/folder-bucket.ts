@@ -3,7 +3,7 @@ import * as fs from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { openFile } from '@quorate/protocol/runtime';
 import { isBytes } from '@quorate/protocol/realms';
-import { diskErrorCode } from '@quorate/storage';
+import { diskErrorCode, ignoreInGit } from '@quorate/storage';
 import type { StoreOwner } from '@quorate/storage/owner';
 import { NodeFileSystem } from '@quorate/storage/node';
 import {
@@ -181,7 +181,9 @@ export class FolderBucket implements Bucket {
   async #makeDirectory(path: string): Promise<void> {
     if ((await unlessGone(fs.stat(path))) !== null) return;
     if (dirname(path) !== path) await this.#makeDirectory(dirname(path));
-    if (await this.#disk.makeDirectory(path)) await this.#disk.syncDirectory(dirname(path));
+    if (!(await this.#disk.makeDirectory(path))) return;
+    if (path === this.#root) await ignoreInGit(this.#disk, path);
+    await this.#disk.syncDirectory(dirname(path));
   }
 
   /** A writer that was only slow loses its draft, and fails. */

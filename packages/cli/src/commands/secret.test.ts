@@ -57,7 +57,7 @@ test('a client gets files that outlast the rotation, and no key of the CA', asyn
   const { run, path, secrets, certificate } = await withSecret(context);
   await run('secret rotate add s');
   assert.match(await run('certs create --client app --cluster-secret-file s'), /app +client +never/);
-  assert.deepEqual((await readdir(path('certs'))).toSorted(), ['app.crt', 'app.key', 'ca.crt']);
+  assert.deepEqual((await readdir(path('certs'))).toSorted(), ['.gitignore', 'app.crt', 'app.key', 'ca.crt']);
   assert.ok((await certificate('app')).verify(secrets()[1]?.publicKey ?? assert.fail()));
   assert.equal((await readFile(path('certs/ca.crt'), 'utf8')).match(/BEGIN/g)?.length, 2);
   assert.match(await run('certs create --client other'), /Give --cluster-secret-file/);

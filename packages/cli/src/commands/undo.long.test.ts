@@ -219,7 +219,7 @@ describe('undo', () => {
         await state(end),
         end === 'completed' ? 'a=old b=old c=old d=old e=theirs f=old' : 'e=theirs',
       );
-      assert.deepEqual(await readdir(join(directory, 'undo')), []);
+      assert.deepEqual(await readdir(join(directory, 'undo')), ['.gitignore']);
     });
   }
 

@@ -92,8 +92,8 @@ async function up(options: UpOptions, context: Context): Promise<void> {
   }
   const memcachedPorts = options.memcached === true ? memcachedPortsOf(shape) : [];
   for (const port of memcachedPorts) await checkPortFree(port);
-  const certificates = shape.tls ? await prepareCertificates(directory, membersOf(shape)) : null;
   const plans = await writeClusterFiles(directory, shape, memcachedPorts);
+  const certificates = shape.tls ? await prepareCertificates(directory, membersOf(shape)) : null;
   const data = relative(context.directory, directory) || directory;
   const size = counted(shape.members, 'member');
   context.stdout.write(

@@ -1,6 +1,7 @@
 import { lstatSync } from 'node:fs';
 import { mkdtemp, rename, rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
+import { ignoreInGit } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { CliError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
@@ -28,6 +29,7 @@ export async function createWhole<Result>(
   let partial: string | null = null;
   try {
     partial = await mkdtemp(`${path}.partial-`);
+    await ignoreInGit(fileSystem, partial);
     const result = await fill(partial);
     await fileSystem.syncDirectory(partial);
     expectVacant(name, context);

@@ -72,6 +72,24 @@ test('the root of a new volume counts as empty', async (context) => {
   assert.equal((await resolveShape(directory, nothing)).members, 3);
 });
 
+test('Git ignores a directory that the command has created, and no other', async (context) => {
+  const [created, existing] = [await temporary(context), await temporary(context)];
+  await mkdir(existing);
+  // A start that fails after this step must not make the directory look like the user's.
+  await resolveShape(created, nothing);
+  for (const directory of [created, existing])
+    await writeClusterFiles(directory, await resolveShape(directory, nothing));
+  assert.equal(await readFile(join(created, '.gitignore'), 'utf8'), '*\n');
+  await assert.rejects(readFile(join(existing, '.gitignore')), { code: 'ENOENT' });
+});
+
+test('a directory with only its .gitignore counts as empty', async (context) => {
+  const directory = await temporary(context);
+  await mkdir(directory);
+  await writeFile(join(directory, '.gitignore'), '*\n');
+  assert.equal((await resolveShape(directory, nothing)).members, 3);
+});
+
 test('a directory with other files is refused', async (context) => {
   const directory = await temporary(context);
   await mkdir(directory);
@@ -81,7 +99,7 @@ test('a directory with other files is refused', async (context) => {
   await assert.rejects(resolveShape(directory, nothing), /is damaged: it is not valid JSON/);
   await writeFile(join(directory, 'cluster.json'), '{"formatVersion":2}');
   await assert.rejects(resolveShape(directory, nothing), /has format version 2/);
-  await assert.rejects(resolveShape(join(directory, 'thesis.tex'), nothing), /file already exists/);
+  await assert.rejects(resolveShape(join(directory, 'thesis.tex'), nothing), /not a directory/);
 });
 
 test('unknown engines and modes are refused', async (context) => {

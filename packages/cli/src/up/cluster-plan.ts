@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { decodeTextFile } from '@quorate/text';
@@ -7,6 +8,8 @@ import {
   options as serverOptions,
   parseConfiguration,
 } from '@quorate/server/configuration';
+import { gitIgnore, ignoreInGit } from '@quorate/storage';
+import { NodeFileSystem } from '@quorate/storage/node';
 import { StoreOwner } from '@quorate/storage/owner';
 import { CliError, messageOf, usageError } from '../cli-error.ts';
 import { fileError } from '../file-error.ts';
@@ -46,13 +49,9 @@ const defaultShape: ClusterShape = {
 
 /**
  * Determines the options of the cluster in a directory from the command line, the saved options and the defaults.
- * Creates the directory, but writes no file. Throws a CliError if the cluster exists and cannot have the requested
- * options.
+ * Writes nothing. Throws a CliError if the cluster exists and cannot have the requested options.
  */
 export async function resolveShape(directory: string, requested: RequestedShape): Promise<ClusterShape> {
-  await mkdir(directory, { recursive: true, mode: 0o700 }).catch((cause: unknown) => {
-    throw fileError('cannot create', directory, cause);
-  });
   const before = await readShape(directory);
   const usual = before ?? defaultShape;
   const shape = {
@@ -68,15 +67,21 @@ export async function resolveShape(directory: string, requested: RequestedShape)
 }
 
 /**
- * Saves the options of the cluster, and writes a configuration file for the `quorate serve` of each member. Members serve
- * memcached's protocol at `memcachedPorts`, if there are any.
+ * Creates the directory, saves the options of the cluster, and writes a configuration file for the `quorate serve` of
+ * each member. Members serve memcached's protocol at `memcachedPorts`, if there are any.
  */
 export async function writeClusterFiles(
   directory: string,
   shape: ClusterShape,
   memcachedPorts: readonly number[] = [],
 ): Promise<readonly MemberPlan[]> {
+  const refuse = (cause: unknown): never => {
+    throw fileError('cannot create', directory, cause);
+  };
+  const isNew = (await mkdir(directory, { recursive: true, mode: 0o700 }).catch(refuse)) !== undefined;
   await writeJsonFile(join(directory, 'cluster.json'), { formatVersion, ...shape });
+  // Release 2.0.0 refuses a directory that has a `.gitignore` and no `cluster.json`.
+  if (isNew) await ignoreInGit(new NodeFileSystem(), directory).catch(refuse);
   const members = membersOf(shape);
   const plans: MemberPlan[] = [];
   for (const [index, { name, clientPort, peerPort }] of members.entries()) {
@@ -247,8 +252,9 @@ async function readShape(directory: string): Promise<ClusterShape | null> {
     bytes = await readFile(file);
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw fileError('cannot read', file, cause);
-    // The root of a new ext4 volume has `lost+found`.
-    if ((await readdir(directory)).every((name) => name === 'lost+found')) return null;
+    const names = existsSync(directory) ? await readdir(directory) : [];
+    // The root of a new ext4 volume has `lost+found`, and `rm -r DIR/*` leaves the `.gitignore`.
+    if (names.every((name) => name === 'lost+found' || name === gitIgnore)) return null;
     throw new CliError(`${directory} is not empty, but has no cluster of "quorate up"`, {
       hint: 'Give another --data-dir.',
     });

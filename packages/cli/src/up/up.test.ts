@@ -180,12 +180,15 @@ test("a backup inside the cluster's directory is refused before anything is writ
 test('a backup whose key is named, but not given, is refused before a member starts', async (context) => {
   const directory = await temporary(context);
   const flags = ['up', `--backup-url=${pathToFileURL(join(directory, 'backup')).href}`];
-  for (const environment of [{ QUORATE_BACKUP_KEY_FILE: '' }, { QUORATE_BACKUP_KEYFILE: 'key' }]) {
+  for (const [environment, message] of [
+    [{ QUORATE_BACKUP_KEY_FILE: '' }, /the backup would not be encrypted; give the path of the key file/],
+    [{ QUORATE_BACKUP_KEYFILE: 'key' }, /is no option; did you mean QUORATE_BACKUP_KEY_FILE/],
+  ] as const) {
     const { code, stderr } = await runCommand(flags, { directory, environment });
     assert.equal(code, 2, stderr);
-    assert.match(stderr, /the backup would not be encrypted; give the path of the key file/);
+    assert.match(stderr, message);
   }
-  assert.deepEqual(await readdir(directory, { recursive: true }), ['quorate-data']);
+  assert.deepEqual(await readdir(directory), []);
 });
 
 test('a member that is told to stop before it has loaded its code stops, and needs no signal for that', async (context) => {

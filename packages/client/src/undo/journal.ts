@@ -91,7 +91,7 @@ export class UndoJournal {
     const stored: StoredHeader = { ...header, count: changes.count, blockCount: changes.blockCount };
     await this.removeDrafts(scope);
     await onDisk(this.#directory, async () => {
-      await this.#makeDirectory(this.#directory);
+      if (await this.#makeDirectory(this.#directory)) await this.#ignoreInGit();
       const file = await this.#disk.open(draft, 'create');
       try {
         let position = await writeFrame(file, headerPosition, Buffer.from(JSON.stringify(stored)));
@@ -137,13 +137,27 @@ export class UndoJournal {
       .map((name) => `${this.#directory}/${name}`);
   }
 
-  async #makeDirectory(path: string): Promise<void> {
-    if ((await this.#disk.makeDirectory(path).catch(expecting('ENOENT'))) === null) {
+  /** Keeps `git add` from taking the plans, which have stored values. */
+  async #ignoreInGit(): Promise<void> {
+    const file = await this.#disk.open(`${this.#directory}/.gitignore`, 'create');
+    try {
+      await file.write(Buffer.from('*\n'), 0);
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+  }
+
+  /** Resolves to false if the directory exists. */
+  async #makeDirectory(path: string): Promise<boolean> {
+    let isNew = await this.#disk.makeDirectory(path).catch(expecting('ENOENT'));
+    if (isNew === null) {
       await this.#makeDirectory(dirname(path));
-      await this.#disk.makeDirectory(path);
+      isNew = await this.#disk.makeDirectory(path);
     }
     // Flush the parent even if the directory existed, because a killed run may have created it without a flush.
     await this.#syncIfWritable(dirname(path));
+    return isNew;
   }
 
   /** Skips a directory that is missing, another user's, or read-only, because no run can have changed it. */

@@ -1,4 +1,4 @@
-import { DataDirectory, finishReplacement } from '@quorate/storage';
+import { createIgnoredDirectory, DataDirectory, finishReplacement } from '@quorate/storage';
 import { logSizes } from '../configuration/log-sizes.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import type { MemberHost } from './configured-member.ts';
@@ -32,7 +32,7 @@ export async function prepareData(
     forgetReplacementRequest(configuration.dataDir, host.logger);
   await discardFalseStart(options);
   const found = await DataDirectory.identityOf(host.fileSystem, configuration.dataDir);
-  if (found === null) return;
+  if (found === null) return createIgnoredDirectory(host.fileSystem, configuration.dataDir);
   const known = configuration.peerUrlAlias === undefined ? configuration : await initialMembers();
   // The directory belongs to another member. Opening it fails later, with an error that names the difference.
   if ((await memberIdentity(known, found, async () => null)) !== found) return;

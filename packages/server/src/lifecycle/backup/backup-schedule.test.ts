@@ -36,7 +36,7 @@ class Scheduled implements AsyncDisposable {
   }
 
   async files(): Promise<readonly string[]> {
-    return (await this.fileSystem.list('/backups')).toSorted();
+    return (await this.fileSystem.list('/backups')).filter((name) => name !== '.gitignore').toSorted();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -84,6 +84,17 @@ test('the next backup removes the incomplete file of a process that died', async
     '.n2-20251231T230000Z.snapshot.part',
     'n1-20260101T000000Z.snapshot',
   ]);
+});
+
+test('Git ignores a directory that the schedule has created, and no other', async () => {
+  for (const isMissing of [true, false]) {
+    await using scheduled = new Scheduled();
+    if (!isMissing) await scheduled.fileSystem.makeDirectory('/backups');
+    scheduled.schedule.start();
+    await scheduled.settle();
+    await scheduled.pass(0);
+    assert.equal((await scheduled.fileSystem.list('/backups')).includes('.gitignore'), isMissing);
+  }
 });
 
 test('after a restart the next backup is due an interval after the newest one', async () => {

@@ -2,7 +2,7 @@ import { type BackedUpMember, openBackup } from '@quorate/api';
 import { nameOfPart, saveBackup } from '@quorate/backup/files';
 import { messageOf } from '@quorate/protocol/realms';
 import type { Clock, Logger, Timer } from '@quorate/replica';
-import type { FileSystem } from '@quorate/storage';
+import { type FileSystem, ignoreInGit } from '@quorate/storage';
 
 export type BackupScheduleOptions = {
   readonly member: BackedUpMember;
@@ -91,7 +91,7 @@ export class BackupSchedule {
     const { directory, name, member, fileSystem, clock, logger, intervalMs } = this.#options;
     const file = `${directory}/${fileName(name, clock.wallMs())}`;
     try {
-      await fileSystem.makeDirectory(directory);
+      if (await fileSystem.makeDirectory(directory)) await ignoreInGit(fileSystem, directory);
       await this.#removeParts();
       if (this.#isStopped) return intervalMs;
       const backup = openBackup(member);
