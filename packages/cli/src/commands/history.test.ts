@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, mkdtempDisposable, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { QuorateClient } from '@quorate/client';
-import { type EmbeddedMember, openMember } from '@quorate/embedded';
+import { type EmbeddedMember, openMember, restoreMember } from '@quorate/embedded';
 import { type CommandResult, runCommand } from '../testing/run-command.ts';
 
 describe('history', () => {
@@ -104,4 +104,24 @@ describe('history', () => {
     await member.client.compact(5, { physical: true });
     assert.match(await last('history k'), /^If the key existed and was deleted before/);
   });
+});
+
+test('the columns of history stay aligned with the long revisions of a restored store', async (t) => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'quorate-history-'));
+  const [file, dataDir] = [join(folder.path, 'saved.snapshot'), join(folder.path, 'restored')];
+  await using lost = await openMember({ dataDir: join(folder.path, 'lost') });
+  await lost.client.put('k', 'old', { timeoutMs: 300_000 });
+  await lost.saveBackup(file);
+  t.mock.method(process, 'emitWarning', () => undefined);
+  await restoreMember({ dataDir }, { file, bumpRevision: 1e14 });
+  await using restored = await openMember({ dataDir, listenClientUrls: ['http://127.0.0.1:0'] });
+  await restored.client.put('k', 'new', { timeoutMs: 300_000 });
+  const { stdout } = await runCommand([
+    'history',
+    'k',
+    `--endpoints=${restored.clientUrls[0]}`,
+    '--timeout=5m',
+  ]);
+  const [heading, newer, older] = stdout.split('\n');
+  assert.deepEqual([newer.indexOf('new'), older.indexOf('old')], Array(2).fill(heading.indexOf('VALUE')));
 });

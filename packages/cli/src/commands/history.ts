@@ -42,12 +42,14 @@ export function addHistory(program: Command, cli: Invocation): void {
       // Ask after the first read, so that the times include the newest version.
       const spans = step.done === true ? [] : await readSpans(client, call, cli);
       let oldest: KeyVersion | null = null;
+      // The first revision is the highest, and has more than nine digits after a restore.
+      const width = Math.max(9, step.done === true ? 0 : String(step.value.revision).length + 1);
       if (isJson) await cli.write('{"versions":[');
-      else if (step.done !== true) await cli.write(row('REVISION', 'TIME', 'VERSION', 'VALUE'));
+      else if (step.done !== true) await cli.write(row('REVISION'.padEnd(width), 'TIME', 'VERSION', 'VALUE'));
       for (; step.done !== true; step = await versions.next()) {
         const time = writeTimeOf(spans, step.value.revision);
         await cli.write(
-          isJson ? (oldest === null ? '' : ',') + toJson(step.value, time) : toRow(step.value, time),
+          isJson ? (oldest === null ? '' : ',') + toJson(step.value, time) : toRow(step.value, time, width),
         );
         oldest = step.value;
       }
@@ -97,14 +99,14 @@ function toJson({ revision, entry }: KeyVersion, time: WriteTime): string {
   return jsonText({ revision, ...time, entry: entry && entryToJson(entry) });
 }
 
-function toRow({ revision, entry }: KeyVersion, time: WriteTime): string {
+function toRow({ revision, entry }: KeyVersion, time: WriteTime, revisionWidth: number): string {
   const [version, value] = entry === null ? ['deleted', ''] : [String(entry.version), shorten(entry.value)];
-  return row(String(revision), formatWriteTime(time), version, value);
+  return row(String(revision).padEnd(revisionWidth), formatWriteTime(time), version, value);
 }
 
 /** The columns have fixed widths, so that each row can be printed as soon as it is read. */
 function row(revision: string, time: string, version: string, value: string): string {
-  const start = `${revision.padEnd(9)} ${time.padEnd(33)}  `;
+  const start = `${revision} ${time.padEnd(33)}  `;
   return value === '' ? `${start}${version}\n` : `${start}${version.padEnd(8)} ${value}\n`;
 }
 
