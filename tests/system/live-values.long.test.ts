@@ -6,7 +6,7 @@ import { openMember, QuorateClient, restoreMember } from 'quorate';
 import { freePorts } from './harness/free-ports.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 
-for (const bumpRevision of [0, 1_000]) {
+for (const bumpRevision of [0, 1e14]) {
   test(`a live map follows a cluster that is restored, with its revision raised by ${bumpRevision}`, async () => {
     await using directory = await TemporaryDirectory.create();
     const [port = 0] = await freePorts(1);

@@ -7,7 +7,6 @@ import { CleanupStack } from '@quorate/replica';
 import { openMember } from 'quorate';
 import { quorate } from './harness/command.ts';
 
-const billion = 1_000_000_000;
 const patient = { timeoutMs: 120_000 };
 
 async function scratch(parts) {
@@ -46,8 +45,8 @@ for (const engine of ['sqlite', 'segments', 'lmdb', 'memory']) {
     const lostToken = await member.client.lock('report', async ({ fencingToken }) => fencingToken);
     await member.close();
 
-    const { revision, historyFile, sourceClusterId } = await recover(copy);
-    assert.equal(revision, first.revision + 50 + billion);
+    const { revision, bumpRevision, historyFile, sourceClusterId } = await recover(copy);
+    assert.equal(revision, first.revision + 50 + bumpRevision);
     member = await openMember({ dataDir: copy, engine, listenClientUrls: ['http://127.0.0.1:0'] });
     assert.equal((await member.client.get('color', patient)).text(), 'red 49');
     assert.ok((await member.client.lock('report', async ({ fencingToken }) => fencingToken)) > lostToken);
@@ -74,7 +73,8 @@ test('a recovery with the bump 0 keeps revisions and history, and later ones pas
   await recover(dataDir, '--bump-revision=0');
   member = await openMember({ dataDir });
   assert.equal((await member.client.get('color', { ...patient, revision: first.revision })).text(), 'blue');
-  for (const bump of [3 * billion, 3 * billion]) {
+  // The first bump leads above the clock's revision at any date, so both count.
+  for (const bump of [1e14, 3e9]) {
     await member.close();
     await recover(dataDir, `--bump-revision=${bump}`);
     member = await openMember({ dataDir });

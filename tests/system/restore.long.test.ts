@@ -122,7 +122,9 @@ for (const isSecure of [false, true]) {
           await using client = connect();
           const found = await client.get('color');
           assert.deepEqual([found?.text(), found?.modRevision], [color, expected]);
-          assert.equal((await client.put('next', '')).revision, expected + (bumpRevision ?? 1e9) + 1);
+          const raisedBy = (await client.put('next', '')).revision - expected - 1;
+          // The default bump depends on the date.
+          assert.ok(bumpRevision === 0 ? raisedBy === 0 : raisedBy >= 1e9, `raised by ${raisedBy}`);
           await using outsider = connect(false);
           if (isSecure) await assert.rejects(outsider.get('color'), { code: 'unauthenticated' });
         });

@@ -116,7 +116,7 @@ test('a client follows a second restore of one snapshot, and its watch ends', as
   const file = join(cluster.directory, 'backup');
   await client.put('a', '0');
   assert.equal((await quorate(['snapshot', 'save', file, `--endpoints=${member.endpoint}`])).code, 0);
-  const restore = async (): Promise<bigint> => {
+  const restore = async (bumpRevision: number): Promise<bigint> => {
     const { name, peerUrl, plan } = member;
     await member.kill();
     await rm(plan.dataDirectory, { recursive: true });
@@ -125,14 +125,21 @@ test('a client follows a second restore of one snapshot, and its watch ends', as
       `--name=${name}`,
       `--initial-cluster=${name}=${peerUrl}`,
     ];
-    assert.equal((await quorate(['snapshot', 'restore', file, '--bump-revision=9', ...target])).code, 0);
+    const bump = `--bump-revision=${bumpRevision}`;
+    assert.equal((await quorate(['snapshot', 'restore', file, bump, ...target])).code, 0);
     await cluster.startAll();
     assert.equal(await client.increment('number'), 1);
     return (await cluster.status(member)).clusterId;
   };
-  const first = await restore();
-  const events = client.watch('number', { startRevision: (await client.put('a', '1')).revision + 1 });
-  const ended = assert.rejects(events.batches().next(), { code: 'cluster-restored' });
-  assert.equal(await restore(), first);
-  await ended;
+  // These bumps lead above the clock's revision at any date, so they alone decide the cluster id.
+  const first = await restore(1e14);
+  for (const [bumpRevision, hasSameId, code] of [
+    [1e14, true, 'cluster-restored'],
+    [2e14, false, 'compacted'],
+  ] as const) {
+    const events = client.watch('number', { startRevision: (await client.put('a', '1')).revision + 1 });
+    const ended = assert.rejects(events.batches().next(), { code });
+    assert.equal((await restore(bumpRevision)) === first, hasSameId);
+    await ended;
+  }
 });

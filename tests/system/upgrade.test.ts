@@ -162,8 +162,8 @@ for (const name of (await readdir(fixtures)).filter((each) => each.startsWith('c
     assert(segments.length >= 2);
     for (const { index, revision, wallMs } of segments) {
       const options = { name: 'm1', dataDir: join(directory.path, `${index}`), engine: 'memory' } as const;
-      const restored = await restoreMemberAt(options, { url: pathToFileURL(bucket), at: new Date(wallMs) });
-      assert.equal(restored.revision, revision + 1e9);
+      const moment = { url: pathToFileURL(bucket), at: new Date(wallMs), bumpRevision: 1e14 };
+      assert.equal((await restoreMemberAt(options, moment)).revision, revision + 1e14);
     }
   });
 }

@@ -37,12 +37,7 @@ export async function restoreDirectory(
     const warn = warnerFor(options);
     const restored = await restore(source, configuration, { bumpRevision, warn });
     if (bumpRevision === undefined) warn(describeDefaultBump(restored));
-    const { etcd, revision } = restored;
-    if (etcd === undefined) {
-      warn(
-        `if the old cluster or an earlier restore went beyond revision ${revision}, restore with a larger bumpRevision, or fencing tokens are reused`,
-      );
-    }
+    const { etcd } = restored;
     for (const warning of etcd === undefined ? [] : [...fileWarnings(etcd), ...limitWarnings(etcd)])
       warn(advice`${path}: ${warning}`);
   } catch (error) {

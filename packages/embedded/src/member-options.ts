@@ -139,9 +139,10 @@ export type RestoreOptions = {
    */
   readonly file: string;
   /**
-   * Raises the restored store's revision by this number, and compacts all history. The default, 1,000,000,000, keeps
-   * the revisions and fencing tokens of lost writes from being reused. 0 keeps revisions and history, for a move that
-   * loses no write. For etcd's data there is no default.
+   * Raises the restored store's revision by at least this number. A restore raises the revision without it too, so that
+   * no fencing token is reused: for a cluster of one member to a number that grows with the clock, and otherwise by
+   * 1,000,000,000. That compacts all history. 0 keeps revisions and history, for a move that loses no write. It is
+   * required for etcd's data, and for one member whose clock is past 2057.
    */
   readonly bumpRevision?: number;
 };
@@ -166,7 +167,7 @@ export type BackupMoment = {
    * series of changes after it.
    */
   readonly chain?: string;
-  /** Raises the restored store's revision by this number. See `bumpRevision` in `RestoreOptions`. */
+  /** Raises the restored store's revision by at least this number. See `bumpRevision` in `RestoreOptions`. */
   readonly bumpRevision?: number;
 };
 

@@ -305,10 +305,36 @@ test('restores only a backup, and only into an empty directory', async (context)
   await assert.rejects(restoreMember(options, { file }, { bumpRevision: 5 }), /one argument too many/);
   await assert.rejects(restoreMember(options, { file: `${file}.missing` }), /there is no backup/);
   const warned = context.mock.method(process, 'emitWarning', () => undefined);
-  await restoreMember({ dataDir: join(directory, 'bumped') }, { file, bumpRevision: 100 });
-  assert.match(String(warned.mock.calls.at(-1)?.arguments[0]), /beyond revision 101, .* fencing tokens/);
+  await restoreMember({ dataDir: join(directory, 'bumped') }, { file, bumpRevision: 1e14 });
+  assert.match(
+    String(warned.mock.calls.at(-1)?.arguments[0]),
+    /beyond revision 100000000000001, fencing tokens/,
+  );
   await writeFile(file, 'no backup');
   await assert.rejects(restoreMember(options, { file }), { name: 'ServerError', code: 'damaged' });
+});
+
+test('a second restore of one file reuses no fencing token, and no revision of the lost store', async (context) => {
+  const { directory, open } = await setUp(context);
+  const file = join(directory, 'backup.snapshot');
+  const original = await open('original');
+  await original.client.put('stock', '10', patient);
+  await original.saveBackup(file);
+  const warned = context.mock.method(process, 'emitWarning', () => undefined);
+  const restoreAt = async (name: string, time: string) => {
+    const now = context.mock.method(Date, 'now', () => Date.parse(time));
+    await restoreMember({ name, dataDir: join(directory, name) }, { file });
+    now.mock.restore();
+    const { client } = await open(name);
+    const { revision } = await client.put('stock', name, patient);
+    return { client, revision, token: await client.lock('a', ({ fencingToken }) => fencingToken) };
+  };
+  const first = await restoreAt('first', '2057-06-01T00:00:00Z');
+  const second = await restoreAt('second', '2057-06-01T00:00:01Z');
+  assert.equal(second.token - first.token, 100_000);
+  const stale = second.client.put('stock', '8', { ...patient, ifRevision: first.revision });
+  await assert.rejects(stale, { code: 'conflict' });
+  assert.doesNotMatch(warned.mock.calls.map((call) => call.arguments[0]).join(), /restore again/);
 });
 
 test('its client learns the history id, which outlasts a restart', async (context) => {

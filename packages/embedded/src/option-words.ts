@@ -140,6 +140,8 @@ export class OptionWords {
         return 'restoreMember';
       case 'recover':
         return 'run "quorate recover --force-new-cluster" on it';
+      case 'recover-with-bump':
+        return `run "quorate recover --force-new-cluster --bump-revision N" on ${term.path}`;
       case 'free-port':
         return `stop it, or choose another port. ${sharing}`;
     }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { openBackupReader } from '@quorate/backup/node';
-import { defaultBumpRevision, type Target } from '@quorate/backup/reader';
+import type { Target } from '@quorate/backup/reader';
 import { openSource } from '@quorate/backup/source';
 import { describeArgument, OptionNames } from '@quorate/client';
 import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
@@ -58,7 +58,7 @@ export async function restoreFromUrl(
       url,
       chain: moment.chain.chain,
       ...place,
-      bumpRevision: bumpRevision ?? defaultBumpRevision,
+      ...(bumpRevision !== undefined && { bumpRevision }),
     };
     return { revision, time: new Date(moment.point.wallMs), sameMoment };
   } catch (error) {

@@ -15,6 +15,7 @@ export * from './snapshot/snapshot-error.ts';
 export {
   type Restoration,
   restoredContent,
+  revisionOfSnapshot,
   type SnapshotSummary,
   summarizeSnapshot,
 } from './snapshot/snapshot-restoration.ts';

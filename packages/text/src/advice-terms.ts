@@ -11,7 +11,7 @@ export type Term =
   | { readonly kind: 'replace-member'; readonly id: string; readonly name: string; readonly peerUrl: string }
   | { readonly kind: 'find-data-or-rejoin'; readonly id: string }
   | { readonly kind: 'keep-name'; readonly name: string }
-  | { readonly kind: 'restore-etcd-data'; readonly path: string }
+  | { readonly kind: 'restore-etcd-data' | 'recover-with-bump'; readonly path: string }
   | {
       readonly kind: 'restore-backup';
       readonly from: 'url' | 'file';
@@ -66,6 +66,8 @@ export function commandWords(term: Term): string {
       return 'quorate snapshot restore';
     case 'recover':
       return 'run "quorate recover --force-new-cluster" on it';
+    case 'recover-with-bump':
+      return `run "quorate recover --force-new-cluster --bump-revision N" on ${term.path}`;
     case 'free-port':
       return 'stop it, or choose another port';
   }

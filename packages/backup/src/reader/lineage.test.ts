@@ -34,9 +34,22 @@ class Names {
     return catalogOf(this.#names.toSorted().map((name) => ({ name, sizeBytes: 1 })));
   }
 
-  async plan(sourceId: bigint, revision: number, bumpRevision: number, isAlone = true) {
+  async plan(
+    sourceId: bigint,
+    revision: number,
+    bumpRevision: number | undefined,
+    isAlone = true,
+    clockRevision?: number,
+  ) {
     const idOf = (bump: number, attempt: number) => BigInt(`${revision}0${bump}0${attempt}`);
-    const plan = planRestore(await this.catalog(), { sourceId, revision, bumpRevision, isAlone, idOf });
+    const plan = planRestore(await this.catalog(), {
+      sourceId,
+      revision,
+      bumpRevision,
+      isAlone,
+      clockRevision,
+      idOf,
+    });
     return { ...plan, sourceId, sourceRevision: revision, startRevision: revision + plan.bumpRevision };
   }
 
@@ -71,6 +84,16 @@ test('ten restores of one moment follow each other and share no revision, under 
     highest = plan.startRevision + 10;
     assert.equal(names.run(plan, 1_000 - round * 20), await names.choose());
   }
+});
+
+test('of the clock and the multiple that earlier restores need, the higher one counts', async () => {
+  const names = new Names();
+  const planAt = async (clockRevision: number) => names.plan(1n, 15, undefined, true, clockRevision);
+  const first = await planAt(5e9);
+  assert.equal(first.startRevision, 5e9);
+  names.run(first, 100);
+  assert.equal((await planAt(4e9)).startRevision, 6e9 + 15);
+  assert.equal((await planAt(7e9)).startRevision, 7e9);
 });
 
 test('a time or a revision means the cluster that had it', async () => {

@@ -6,33 +6,51 @@ export type RestoreRequest = {
   /** The state that is restored. */
   readonly sourceId: bigint;
   readonly revision: number;
-  readonly bumpRevision: number;
+  /** The bump that the user has given. */
+  readonly bumpRevision?: number | undefined;
   /** Whether the new cluster has only one member. */
   readonly isAlone: boolean;
+  /** The result of `revisionAt` for the present time. It counts only if `isAlone`, because hosts would disagree on it. */
+  readonly clockRevision?: number | undefined;
   /** The id of the new cluster. `attempt` counts from 0, and must change it. */
   idOf(bumpRevision: number, attempt: number): bigint;
 };
 
 export type RestorePlan = {
   readonly clusterId: bigint;
-  /** The requested bump, or a multiple of it. */
+  /** The requested bump, a multiple of it, or the distance to the clock's revision. */
   readonly bumpRevision: number;
   /** The clusters besides the source whose place the new one takes. */
   readonly replaces: readonly bigint[];
   readonly warnings: readonly Wording[];
 };
 
-/** What a restore or a recovery adds to the revision by default. It covers 11 days of 1,000 lost writes a second. */
+/** What a restore or a recovery adds where the clock cannot decide. It covers 11 days of 1,000 lost writes a second. */
 export const defaultBumpRevision = 1_000_000_000;
 
 /** Revisions must stay safe integers, also after later bumps. */
 export const bumpRevisionMax = 1e15;
 
 /**
- * Keeps a restored cluster clear of the ids and revisions that earlier restores have used. It uses only the request and the
- * listing, so members that are restored separately agree.
+ * The revision at which a cluster begins if one process restores or recovers it at this time: 100 for each millisecond
+ * since 2027 began. A store that makes under 100,000 revisions a second stays below it, so a later restore begins above
+ * all revisions of an earlier one, without a record of that one. It is negative before 2027. It is undefined after 2057,
+ * when it would reach 15 digits, which Lua prints rounded.
  */
-export function planRestore(catalog: Catalog, request: RestoreRequest): RestorePlan {
+export function revisionAt(wallMs: number): number | undefined {
+  return wallMs < Date.UTC(2058, 0) ? 100 * Math.floor(wallMs - Date.UTC(2027, 0)) : undefined;
+}
+
+/** Begins the refusal of a restore or recovery that has neither a bump nor a result of `revisionAt`. */
+export const lateClock = "this host's clock is past the year 2057, so it cannot choose the new revision";
+
+/**
+ * Keeps a restored cluster clear of the ids and revisions that earlier restores have used. It uses only the request and the
+ * listing, so members that are restored separately agree. `catalog` is undefined if there is no continuous backup to read.
+ */
+export function planRestore(catalog: Catalog | undefined, request: RestoreRequest): RestorePlan {
+  if (catalog === undefined || catalog.chains.length === 0)
+    return { ...avoid([], request), replaces: [], warnings: [] };
   const lineage = new Lineage(catalog);
   const others = lineage.relativesOf(request.sourceId).filter(({ id }) => id !== request.sourceId);
   const latest = lineage.latest(lineage.relativesOf(request.sourceId)).filter((one) => others.includes(one));
@@ -71,13 +89,22 @@ function avoid(
   others: readonly ClusterLife[],
   request: RestoreRequest,
 ): Pick<RestorePlan, 'clusterId' | 'bumpRevision'> {
-  const step = request.bumpRevision;
   const used = others.reduce((most, { revision }) => Math.max(most, revision - request.revision), 0);
-  const bumpRevision = step === 0 ? 0 : step * stepsBeyond(used, step);
+  const bumpRevision = chooseBump(used, request);
   const taken = new Set(others.map(({ id }) => id));
   let attempt = 0;
   while (taken.has(request.idOf(bumpRevision, attempt))) attempt += 1;
   return { clusterId: request.idOf(bumpRevision, attempt), bumpRevision };
+}
+
+/** `used` is how far earlier restores are known to have gone beyond the restored revision. */
+function chooseBump(used: number, request: RestoreRequest): number {
+  const { revision, bumpRevision: step = defaultBumpRevision, clockRevision = 0 } = request;
+  if (step === 0) return 0;
+  const toClock = request.isAlone ? clockRevision - revision : 0;
+  // The default is no minimum: it could lead above the clock's revision, and a second restore would then begin there too.
+  if (toClock > 0 && used === 0 && request.bumpRevision === undefined) return toClock;
+  return Math.max(toClock, step * stepsBeyond(used, step));
 }
 
 /** Leaves a whole step for writes that the backup lacks. Rounding lets members agree although a last upload came between them. */

@@ -37,7 +37,7 @@ Acknowledged writes that this member does not have are lost. Writes that were ne
 
 The command changes the data directory, and asks before it does so. It needs room there for two more copies of the data. The member keeps its name and its keys. The cluster gets a new id, so that it refuses members of the old cluster that come back.
 
-The revision rises by 1,000,000,000, so that the revisions and fencing tokens of lost writes are not reused. That compacts the history, so the command first saves a snapshot that has it. If no write is lost, as when all hosts have new addresses, --bump-revision 0 keeps revisions and history.`;
+The revision rises to a number that grows with the clock, so that the revisions and fencing tokens of lost writes and of earlier recoveries are not reused. That compacts the history, so the command first saves a snapshot that has it. If no write is lost, as when all hosts have new addresses, --bump-revision 0 keeps revisions and history.`;
 
 /** `quorate recover` */
 export function addRecover(program: Command, cli: Invocation): void {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, describe, test } from 'node:test';
+import { after, before, describe, type TestContext, test } from 'node:test';
 import { createLogger, type RunningServer, startServer } from '@quorate/server';
 import { parseConfiguration } from '@quorate/server/configuration';
 import { NodeFileSystem } from '@quorate/storage/node';
@@ -59,7 +59,13 @@ describe('backups', () => {
     await rm(directory, { recursive: true });
   });
 
-  test('a snapshot is saved, checked and restored', async () => {
+  /** A restore as one member takes its revision from the clock, which asks for 8,640,000,000 at the default time. */
+  function setClock(t: TestContext, time = '2027-01-02'): void {
+    t.mock.method(Date, 'now', () => Date.parse(time));
+  }
+
+  test('a snapshot is saved, checked and restored', async (t) => {
+    setClock(t);
     assert.match(
       await succeeds('snapshot', 'save', 'a.snapshot'),
       /^saved \d+ B of 127\.0\.0\.1:\d+ to a\.snapshot\n$/,
@@ -83,13 +89,22 @@ describe('backups', () => {
     );
     assert.match(
       restored,
-      /^restored 2 keys at revision 1000000005 to .*restored, for member n1 of cluster [0-9a-f]+\.\nThe revision rose by 1000000000, .* compacted the history\.\n$/,
+      /^restored 2 keys at revision 8640000000 to .*restored, for member n1 of cluster [0-9a-f]+\.\nThe revision rose by 8639999995, so that no fencing .* compacted the history\.\n$/,
     );
     await fails(1, /restored is not empty/, 'snapshot', 'restore', 'a.snapshot', '--data-dir', 'restored');
     const bumped = await succeeds(
-      ...['snapshot', 'restore', 'a.snapshot', '--data-dir', 'bumped', '--bump-revision', '100', '--json'],
+      ...[
+        'snapshot',
+        'restore',
+        'a.snapshot',
+        '--data-dir',
+        'bumped',
+        '--bump-revision',
+        '9000000000',
+        '--json',
+      ],
     );
-    assert.equal(Reflect.get(JSON.parse(bumped) as object, 'compactedRevision'), 105);
+    assert.equal(Reflect.get(JSON.parse(bumped) as object, 'compactedRevision'), 9_000_000_005);
     const moved = await succeeds(
       'snapshot',
       'restore',
@@ -100,6 +115,36 @@ describe('backups', () => {
     );
     assert.partialDeepStrictEqual(JSON.parse(moved), { revision: 5, compactedRevision: 0, bumpRevision: 0 });
     assert.ok((await readdir(join(directory, 'bumped'))).includes('identity.json'));
+  });
+
+  test('hosts that restore one file agree at any time, and are told the bump that the clock asks for', async (t) => {
+    await succeeds('snapshot', 'save', 'h.snapshot');
+    const members = '--initial-cluster=a=http://127.0.0.1:1,b=http://127.0.0.1:2';
+    const restoreAt = async (time: string, name: string, ...flags: readonly string[]) => {
+      setClock(t, time);
+      const own = [`--name=${name}`, `--data-dir=host-${time}`, '--json'];
+      return JSON.parse(await succeeds('snapshot', 'restore', 'h.snapshot', members, ...own, ...flags));
+    };
+    const [a, b] = [await restoreAt('2027-01-02', 'a'), await restoreAt('2060-01-01', 'b')];
+    assert.deepEqual([a.revision, b.revision, b.clusterId], [1_000_000_005, 1_000_000_005, a.clusterId]);
+    assert.match(
+      a.warnings.join(),
+      /beyond revision 1000000005, .* --bump-revision 8639999995, which the clock/,
+    );
+    assert.match(b.warnings.join(), /a larger value for --bump-revision/);
+    assert.equal((await restoreAt('2027-01-03', 'a', '--bump-revision=8639999995')).revision, 8_640_000_000);
+  });
+
+  test('one member warns with a clock before 2027, and needs a bump with a clock past 2057', async (t) => {
+    await succeeds('snapshot', 'save', 't.snapshot');
+    const restore = ['snapshot', 'restore', 't.snapshot', '--json'];
+    setClock(t, '2026-12-31');
+    const { warnings } = JSON.parse(await succeeds(...restore, '--data-dir=early'));
+    assert.match(warnings.join(), /beyond revision 1000000005, .* a larger value for --bump-revision/);
+    setClock(t, '2058-01-01');
+    await fails(2, /past the year 2057.* --bump-revision/, ...restore, '--data-dir=late');
+    assert.ok(!(await readdir(directory)).includes('late'));
+    assert.equal(JSON.parse(await succeeds(...restore, '--data-dir=late', '--bump-revision=9')).revision, 14);
   });
 
   test("a snapshot is saved in etcd's format, and converted both ways", async () => {
@@ -154,7 +199,15 @@ describe('backups', () => {
     assert.ok(!(await readdir(directory)).includes('unchosen'));
   });
 
-  test('a restore compares https:// URLs only with listen URLs that were given', async () => {
+  test("etcd's data with a bump rises to the clock's revision too", async (t) => {
+    await succeeds('snapshot', 'save', 'e.db', '--format=etcd');
+    setClock(t);
+    const restore = ['snapshot', 'restore', 'e.db', '--data-dir=chosen', '--bump-revision=1000000000'];
+    assert.equal(JSON.parse(await succeeds(...restore, '--json')).revision, 8_640_000_000);
+  });
+
+  test('a restore compares https:// URLs only with listen URLs that were given', async (t) => {
+    setClock(t);
     await succeeds('snapshot', 'save', 's.snapshot');
     const restore = ['snapshot', 'restore', 's.snapshot', '--json', '--name=n1'];
     const urls = [

@@ -31,7 +31,7 @@ Restore one member, with the --initial-cluster of the whole cluster. Start it wi
 
 You can also restore the same file for every member, with the same --initial-cluster, --initial-cluster-token and --bump-revision, but with a different --name. Then no member has to fetch the data.
 
-The restore raises the revision by 1,000,000,000, so that the revisions and fencing tokens of lost writes are not reused. That compacts the history. If the old cluster took no write after the snapshot, as in a move, --bump-revision 0 keeps revisions and history. For etcd's data you must give the flag, with either value.`;
+The restore raises the revision, so that the revisions and fencing tokens of lost writes are not reused: for a cluster of one member to a number that grows with the clock, and otherwise by 1,000,000,000. That compacts the history. If the old cluster took no write after the snapshot, as in a move, --bump-revision 0 keeps revisions and history. For etcd's data you must give the flag: 0 for a move, and 1000000000 otherwise.`;
 
 function formatOption(description: string): Option {
   return new Option('--format <format>', description).choices(['quorate', 'etcd']);

@@ -66,10 +66,6 @@ export async function restoreSnapshot(
     return;
   }
   if (etcd !== undefined) warnAbout(etcd, context);
-  else
-    context.stderr.write(
-      `If the old cluster or an earlier restore went beyond revision ${revision}, restore with a larger --bump-revision, or fencing tokens are reused.\n`,
-    );
   const rest = isAlone ? '' : `\n${othersJoin}`;
   const text = `${done}${rest}\n${etcd === undefined ? '' : describeEtcdData(etcd)}`;
   await cli.print(options, { ...json, file: source.name }, text);

@@ -1,8 +1,14 @@
 import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { AlarmRequest_AlarmAction, AlarmType } from '@quorate/protocol';
 import { MemoryEngine } from '../engine/memory-engine.ts';
-import { type Restoration, restoredContent, summarizeSnapshot } from './snapshot-restoration.ts';
+import {
+  type Restoration,
+  restoredContent,
+  revisionOfSnapshot,
+  summarizeSnapshot,
+} from './snapshot-restoration.ts';
 import { Store } from '../store.ts';
 import { assertRefused } from '../testing/assert-refused.ts';
 import { StoreDriver } from '../testing/store-driver.ts';
@@ -36,6 +42,14 @@ async function restored(driver: StoreDriver, changes: Partial<Restoration>): Pro
   await store.install(content, async () => undefined);
   return new StoreDriver(store);
 }
+
+test('the revision of a snapshot is read without its end, but not from its start alone', async () => {
+  const driver = usedStore();
+  const chunks = await Array.fromAsync(contentOf(driver), (chunk) => chunk.slice());
+  const revisionOfFirst = async (count: number) => revisionOfSnapshot(Readable.from(chunks.slice(0, count)));
+  assert.equal(await revisionOfFirst(2), driver.store.revision);
+  await assert.rejects(revisionOfFirst(1), { code: 'damaged' });
+});
 
 test('a summary has the numbers of keys, records and leases, and the position in the log', async () => {
   const driver = usedStore();

@@ -56,6 +56,18 @@ export async function summarizeSnapshot(content: AsyncIterable<Uint8Array>): Pro
   return { formatVersion, appliedIndex, appliedTerm, revision, compactedRevision, keys, records, leases };
 }
 
+/** Reads a snapshot's content only as far as its revision, which precedes the records. Rejects as `summarizeSnapshot` does. */
+export async function revisionOfSnapshot(content: AsyncIterable<Uint8Array>): Promise<number> {
+  const decoder = new SnapshotDecoder();
+  for await (const chunk of content) {
+    const part = decoder.decode(chunk);
+    if (part.kind === 'facts' && part.facts.some(({ name }) => name === 'state'))
+      return decodeState(part.facts).revision;
+  }
+  decoder.expectEnd();
+  return decodeState([]).revision;
+}
+
 /**
  * Converts a snapshot's content for a new cluster: it keeps keys and leases, and removes the data about the old
  * members and the default retention, which would compact what was just restored. It calls `open` twice if older versions

@@ -1,5 +1,6 @@
-import { planRestore, type RestorePlan } from '@quorate/backup/reader';
+import { planRestore, type RestorePlan, type RestoreRequest } from '@quorate/backup/reader';
 import type { Source } from '@quorate/backup/source';
+import { revisionOfSnapshot } from '@quorate/kv';
 import type { Identity } from '@quorate/storage';
 import { restoredClusterId } from '../configuration/cluster-identity.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
@@ -8,28 +9,30 @@ import type { ServerConfiguration } from '../configuration/server-configuration.
  * Chooses the cluster id and the revision bump of a restored cluster. Earlier restores are taken into account only if
  * the source is a continuous backup, because no other source records them.
  */
-export function planCluster(
+export async function planCluster(
   source: Source,
   initialMember: Pick<ServerConfiguration, 'clusterId' | 'members'>,
-  bumpRevision: number,
-): RestorePlan {
+  { bumpRevision, clockRevision }: Pick<RestoreRequest, 'bumpRevision' | 'clockRevision'>,
+): Promise<RestorePlan> {
   const idOf = (bump: number, attempt: number): bigint =>
     restoredClusterId(
       initialMember.clusterId,
       attempt === 0 ? source.digest : `${source.digest} ${attempt}`,
       bump,
     );
-  if (source.kind !== 'moment')
-    return { clusterId: idOf(bumpRevision, 0), bumpRevision, replaces: [], warnings: [] };
-  const { revision } = source.moment.rest ?? source.moment.point;
-  const isAlone = initialMember.members.length === 1;
-  return planRestore(source.reader.catalog, {
-    sourceId: source.clusterId,
-    revision,
+  return planRestore(source.kind === 'moment' ? source.reader.catalog : undefined, {
+    sourceId: source.clusterId ?? 0n,
+    revision: await revisionOf(source),
     bumpRevision,
-    isAlone,
+    isAlone: initialMember.members.length === 1,
+    clockRevision,
     idOf,
   });
+}
+
+async function revisionOf(source: Source): Promise<number> {
+  if (source.kind === 'moment') return (source.moment.rest ?? source.moment.point).revision;
+  return source.kind === 'etcd' ? source.etcd.contentSummary.revision : revisionOfSnapshot(source.content());
 }
 
 /** The origin that a restored member stores in its identity, so that it can record the restore in its backup. */

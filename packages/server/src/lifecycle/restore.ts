@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import type { EtcdSummary } from '@quorate/backup/files';
-import { defaultBumpRevision } from '@quorate/backup/reader';
+import { defaultBumpRevision, lateClock, revisionAt } from '@quorate/backup/reader';
 import type { Source } from '@quorate/backup/source';
 import { restoredContent, SnapshotError, type SnapshotSummary, summarizeSnapshot } from '@quorate/kv';
-import { advice, flags, type Wording } from '@quorate/text';
+import { advice, flag, flags, type Wording } from '@quorate/text';
 import { toLogIndex, toTerm } from '@quorate/raft';
-import { foundLog, type Random } from '@quorate/replica';
+import { type Clock, foundLog, type Random } from '@quorate/replica';
 import {
   DataDirectory,
   type FileSystem,
@@ -32,7 +32,7 @@ export type RestoredBackup = SnapshotSummary & {
   readonly clusterId: bigint;
   /** The number by which the revision was raised. */
   readonly bumpRevision: number;
-  /** The revision bump that was used. Set only if earlier restores required more than the requested bump. */
+  /** The revision bump that was used. Set only if earlier restores required more than the request and the clock. */
   readonly raisedBump?: number;
   /** What the source contained. Set only if the source is from etcd. */
   readonly etcd?: EtcdSummary;
@@ -46,9 +46,16 @@ export type InitialMemberOptions = Pick<
 type Restoration = {
   readonly fileSystem: FileSystem;
   readonly random: Random;
-  /** The number by which the revision is raised. If it is not 0, the history is compacted, too. */
-  readonly bumpRevision: number;
+  /** The least number by which the revision is raised, if the user has given one. Any bump but 0 compacts the history. */
+  readonly bumpRevision?: number | undefined;
+  /** The revision that the clock asks for. */
+  readonly clockRevision?: number | undefined;
   readonly warn: (message: Wording) => void;
+};
+
+type RestoreOptions = Pick<Restoration, 'bumpRevision' | 'warn'> & {
+  readonly dns?: Dns;
+  readonly clock?: Clock;
 };
 
 /** The log position of a new cluster's bootstrap configuration. */
@@ -62,11 +69,12 @@ const restoredAt = { index: toLogIndex(1), term: toTerm(1) };
 export async function restore(
   source: Source,
   configuration: ServerConfiguration,
-  options: Pick<Restoration, 'warn'> & { readonly bumpRevision?: number | undefined; readonly dns?: Dns },
+  options: RestoreOptions,
 ): Promise<RestoredBackup> {
-  const bumpRevision = options.bumpRevision ?? defaultBumpFor(source);
+  const { bumpRevision, dns = new SystemDns(), clock = new SystemClock() } = options;
+  if (bumpRevision === undefined && source.kind === 'etcd') throw unchosenBump(source);
   const { name, discovery, initialClusterState } = configuration;
-  const parts = { dns: options.dns ?? new SystemDns(), clock: new SystemClock(), signal: undefined };
+  const parts = { dns, clock, signal: undefined };
   const initialMember =
     discovery === null
       ? configuration
@@ -74,6 +82,12 @@ export async function restore(
   const initialMembers = initialMember.initialCluster.map((member) => member.name).join(', ');
   if (discovery === null && !initialMember.initialCluster.some((member) => member.name === name)) {
     const message = `${name} is not an initial member; restore only ${initialMembers}, and let ${name} join them without data`;
+    throw new ConfigurationError([{ source: null, message }]);
+  }
+  const isAlone = initialMember.members.length === 1;
+  const clockRevision = revisionAt(clock.wallMs());
+  if (isAlone && bumpRevision === undefined && clockRevision === undefined) {
+    const message = advice`${lateClock}. Correct the clock, or let ${flag('bump-revision')} raise the revision above all that clients have seen`;
     throw new ConfigurationError([{ source: null, message }]);
   }
   if (initialClusterState === 'existing') {
@@ -86,11 +100,10 @@ export async function restore(
   try {
     const host = { fileSystem: new NodeFileSystem(StoreOwner.of(dataDir)), random: new SystemRandom() };
     await clearKilledRestore(host.fileSystem, dataDir);
-    return await createDirectory(
-      source,
-      { ...initialMember, dataDir },
-      { ...options, ...host, bumpRevision },
-    );
+    const restoration = { ...options, ...host, clockRevision };
+    const restored = await createDirectory(source, { ...initialMember, dataDir }, restoration);
+    warnOfReuse(source, restored, isAlone, restoration);
+    return restored;
   } catch (error) {
     // A point-in-time restore may have built its scratch state in the directory.
     if (source.kind === 'moment') await source[Symbol.asyncDispose]();
@@ -102,12 +115,31 @@ export async function restore(
 }
 
 /** A restore of etcd's data may be a move or a recovery, and only the user knows which. */
-function defaultBumpFor(source: Source): number {
-  if (source.kind !== 'etcd') return defaultBumpRevision;
+function unchosenBump(source: Source): ConfigurationError {
   const keep = flags({ 'bump-revision': 0 });
   const bump = flags({ 'bump-revision': defaultBumpRevision });
   const message = advice`${source.name} has etcd's data, so choose a revision bump. If etcd took no write after this state, add ${keep}, which keeps revisions and history. If later writes are lost, add ${bump}, which compacts the history, and keeps revisions and fencing tokens from being reused`;
-  throw new ConfigurationError([{ source: null, message }]);
+  return new ConfigurationError([{ source: null, message }]);
+}
+
+/** Warns if the clock has not chosen the revision, because the same restore may then have begun there before. */
+function warnOfReuse(
+  { kind }: Source,
+  { revision, bumpRevision }: RestoredBackup,
+  isAlone: boolean,
+  { clockRevision = 0, warn }: Restoration,
+): void {
+  if (bumpRevision === 0 && kind !== 'snapshot') return;
+  // Several hosts rely on the records of a continuous backup, and `planRestore` has warned of what those show.
+  if (isAlone ? revision === clockRevision : kind === 'moment') return;
+  const toClock = clockRevision - revision + bumpRevision;
+  const remedy =
+    !isAlone && toClock > bumpRevision
+      ? advice`${flags({ 'bump-revision': toClock })}, which the clock asks for, on every host that you restore`
+      : advice`a larger value for ${flag('bump-revision')}`;
+  warn(
+    advice`if the old cluster or an earlier restore went beyond revision ${revision}, fencing tokens are reused. To avoid that, restore again with ${remedy}`,
+  );
 }
 
 /**
@@ -121,7 +153,9 @@ export async function createDirectory(
 ): Promise<RestoredBackup> {
   const { fileSystem, random } = restoration;
   const { dataDir: path, name, memberId, members } = initialMember;
-  const plan = planCluster(source, initialMember, restoration.bumpRevision);
+  const plan = await planCluster(source, initialMember, restoration).catch((error: unknown) => {
+    throw naming(source, error);
+  });
   const { clusterId, bumpRevision } = plan;
   const owner = {
     clusterId,
@@ -135,7 +169,7 @@ export async function createDirectory(
   const identity = () => ({ ...owner, ...originOf(source, plan, summary?.revision ?? 0) });
   await DataDirectory.create({ fileSystem, path, identity }, async (parts) => {
     const description = { ...restoredAt, configuration: initialConfiguration };
-    summary = await writeSnapshot(source, { ...restoration, bumpRevision }, parts.snapshotDirectory, {
+    summary = await writeSnapshot(source, { fileSystem, bumpRevision }, parts.snapshotDirectory, {
       clusterId,
       description,
     });
@@ -149,19 +183,21 @@ export async function createDirectory(
   });
   if (summary === undefined) throw new TypeError('the directory was made without a snapshot');
   for (const warning of plan.warnings) restoration.warn(warning);
-  const raised = bumpRevision > restoration.bumpRevision && { raisedBump: bumpRevision };
+  const isRaised =
+    bumpRevision > (restoration.bumpRevision ?? defaultBumpRevision) &&
+    summary.revision !== restoration.clockRevision;
   return {
     ...summary,
     clusterId,
     bumpRevision,
-    ...raised,
+    ...(isRaised && { raisedBump: bumpRevision }),
     ...(source.kind === 'etcd' && { etcd: await source.etcd.summary() }),
   };
 }
 
 async function writeSnapshot(
   source: Source,
-  { fileSystem, bumpRevision }: Restoration,
+  { fileSystem, bumpRevision }: { readonly fileSystem: FileSystem; readonly bumpRevision: number },
   directory: string,
   header: SnapshotHeader,
 ): Promise<SnapshotSummary> {
@@ -178,10 +214,15 @@ async function writeSnapshot(
     await writer.finish();
   } catch (error) {
     await writer.discard();
-    if (!(error instanceof SnapshotError)) throw error;
-    throw new SnapshotError(error.code, `${source.name}: ${error.message}`, { cause: error });
+    throw naming(source, error);
   }
   return known ?? summarizeWritten(fileSystem, directory);
+}
+
+/** Adds the name of the source to an error about its content. */
+function naming(source: Source, error: unknown): unknown {
+  if (!(error instanceof SnapshotError)) return error;
+  return new SnapshotError(error.code, `${source.name}: ${error.message}`, { cause: error });
 }
 
 /** Reads the written snapshot again, which verifies it. */

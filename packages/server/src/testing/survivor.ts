@@ -9,6 +9,14 @@ import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
 const path = '/data';
 const bytes = (text) => new TextEncoder().encode(text);
 
+/** The revision that the clock of a survivor asks for. */
+export const clockRevision = 50_000_000_000;
+
+/** A clock that stands at the time at which a recovery begins at `revision`. */
+export function clockAt(revision) {
+  return { monotonicMs: () => 0, wallMs: () => Date.UTC(2027, 0) + revision / 100 };
+}
+
 /** The entry at `index` puts the key `kINDEX`. The first entry is the configuration. */
 function putAt(index, term) {
   const put = PutRequest.create({ key: bytes(`k${index}`), value: bytes('v') });
@@ -64,7 +72,8 @@ export async function survivor({ members = 3, logged = 5, loggedTerm = 2, snapsh
     openStored: async () => new MemoryEngine(),
     openScratch: async () => ({ engine: new MemoryEngine(), pause: async () => {}, remove: async () => {} }),
   };
-  return { disk, options: { fileSystem, path, random, engines, logger: new RecordingLogger() } };
+  const clock = clockAt(clockRevision);
+  return { disk, options: { fileSystem, path, clock, random, engines, logger: new RecordingLogger() } };
 }
 
 /** What a start finds in the directory. Without a snapshot, the fields that describe one are undefined. */

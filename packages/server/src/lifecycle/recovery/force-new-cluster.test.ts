@@ -4,8 +4,8 @@ import { encodeCommand } from '@quorate/kv';
 import { DeleteRangeRequest, DurableWrites, PutRequest } from '@quorate/protocol';
 import { toLogIndex, toTerm } from '@quorate/raft';
 import { WriteAheadLog } from '@quorate/storage';
-import { inspect, summarize, survivor } from '../../testing/survivor.ts';
-import { forceNewCluster } from './force-new-cluster.ts';
+import { clockAt, clockRevision, inspect, summarize, survivor } from '../../testing/survivor.ts';
+import { describeBump, forceNewCluster } from './force-new-cluster.ts';
 import { wasRecovered } from './recovery-marks.ts';
 
 const billion = 1_000_000_000;
@@ -17,7 +17,10 @@ for (const snapshot of [0, 3]) {
     const forced = await recover(options);
     const found = await inspect(options);
     assert.deepEqual(found.keys, ['k2', 'k3', 'k4', 'k5']);
-    assert.deepEqual([forced.revision, found.revision, found.compactedRevision], Array(3).fill(billion + 5));
+    assert.deepEqual(
+      [forced.revision, found.revision, found.compactedRevision],
+      Array(3).fill(clockRevision),
+    );
     assert.deepEqual(
       found.addresses.map(({ name }) => name),
       ['m1'],
@@ -65,7 +68,7 @@ test('a recovery applies each nilext write once, in the order of the timestamps,
   await append('durability', 1, [DurableWrites.encode({ writes: [ordered, last, deletion, put] }).finish()]);
   const { historyFile } = await recover(options);
   const { keys, revision } = await inspect(options);
-  assert.deepEqual([keys, revision], [['held', 'ordered'], billion + 5]);
+  assert.deepEqual([keys, revision], [['held', 'ordered'], clockRevision]);
   assert.equal((await summarize(options.fileSystem, historyFile)).revision, 5);
 });
 
@@ -73,9 +76,35 @@ test('a recovered directory differs from a restored one, although both have a st
   const { options } = await survivor();
   await recover(options);
   const { identity } = await inspect(options);
-  assert.equal(identity.origin.startRevision, billion + 5);
+  assert.equal(identity.origin.startRevision, clockRevision);
   assert.equal(wasRecovered(identity), true);
   assert.equal(wasRecovered({ ...identity, origin: { ...identity.origin, sourceRevision: 5 } }), false);
+});
+
+test('a later recovery of another copy begins above the first one, under another id, and neither warns', async () => {
+  const first = await recover((await survivor()).options);
+  const second = await recover((await survivor()).options, { clock: clockAt(clockRevision + 100) });
+  assert.deepEqual([first.revision, second.revision], [clockRevision, clockRevision + 100]);
+  assert.notEqual(second.clusterId, first.clusterId);
+  for (const forced of [first, second]) assert.doesNotMatch(describeBump(forced), /larger bump/);
+});
+
+test('with a clock before 2027, a recovery adds a billion, and warns', async () => {
+  const forced = await recover((await survivor()).options, { clock: { wallMs: () => 0 } });
+  assert.equal(forced.revision, billion + 5);
+  assert.match(describeBump(forced), /went beyond that revision, repeat this one with a larger bump/);
+});
+
+test('with a clock past 2057, a recovery needs a bump, which counts alone', async () => {
+  const { disk, options } = await survivor();
+  const clock = { wallMs: () => Date.UTC(2058, 0) };
+  const { operations } = disk;
+  await assert.rejects(recover(options, { clock }), {
+    name: 'ConfigurationError',
+    message: /past the year 2057.* --bump-revision N/,
+  });
+  assert.equal(disk.operations, operations);
+  assert.equal((await recover(options, { clock, bumpRevision: 7 })).revision, 12);
 });
 
 test('a recovery that is not confirmed changes nothing', async () => {
@@ -93,14 +122,18 @@ for (const [what, situation] of [
     const { options } = await survivor(situation);
     assert.equal((await recover(options)).lastIndex, 9);
     const { keys, revision, lastIndex } = await inspect(options);
-    assert.deepEqual([keys.length, revision, lastIndex], [8, billion + 9, 10]);
+    assert.deepEqual([keys.length, revision, lastIndex], [8, clockRevision, 10]);
   });
 }
 
 test('a second recovery before the first start bumps once, and takes the new options', async () => {
   const { options } = await survivor();
   const first = await recover(options);
-  assert.equal((await recover(options)).revision, billion + 5);
+  assert.equal((await recover(options)).revision, clockRevision);
+  assert.equal(
+    (await recover(options, { clock: clockAt(clockRevision + 100) })).revision,
+    clockRevision + 100,
+  );
   const last = await recover(options, { bumpRevision: 0, peerUrls: ['http://127.0.0.1:9'] });
   const { revision, compactedRevision, addresses, identity } = await inspect(options);
   assert.deepEqual([revision, compactedRevision, addresses[0].peerUrls], [5, 0, ['http://127.0.0.1:9']]);
@@ -116,7 +149,7 @@ test('a recovery of a recovered member that has run bumps again', async () => {
   await log.append([{ hardState, entries: [{ kind: 'no-op', term, index }], sync: true }]);
   await log.close();
   const second = await recover(options);
-  assert.equal((await inspect(options)).revision, 2 * billion + 5);
+  assert.equal((await inspect(options)).revision, clockRevision + billion);
   assert.notEqual(second.historyFile, first.historyFile);
 });
 

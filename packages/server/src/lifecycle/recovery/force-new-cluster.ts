@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { restoredContent, type SnapshotSummary, summarizeSnapshot } from '@quorate/kv';
 import type { Catalog } from '@quorate/backup';
-import { defaultBumpRevision, planRestore, type RestorePlan } from '@quorate/backup/reader';
+import { lateClock, planRestore, revisionAt } from '@quorate/backup/reader';
 import {
   type Configuration,
   type MemberAddress,
@@ -10,7 +10,7 @@ import {
   toLogIndex,
   toTerm,
 } from '@quorate/raft';
-import { CleanupStack, type Logger, logHolds, type Random } from '@quorate/replica';
+import { CleanupStack, type Clock, type Logger, logHolds, type Random } from '@quorate/replica';
 import {
   DataDirectory,
   type FileSystem,
@@ -25,9 +25,11 @@ import {
   WriteAheadLog,
   writeMark,
 } from '@quorate/storage';
+import { advice } from '@quorate/text';
 import { ConfigurationError, MalformedValue } from '../../configuration/configuration-error.ts';
 import { parseAdvertisedUrl } from '../../configuration/network-address.ts';
 import { diskOfStore } from '../../platform/disk-of-store.ts';
+import { SystemClock } from '../../platform/system-clock.ts';
 import { diskEngines } from './disk-engines.ts';
 import { recoveryMark, wasRecovered } from './recovery-marks.ts';
 import { type RecoveryEngines, type Survivor, saveSurvivingState } from './surviving-state.ts';
@@ -52,8 +54,10 @@ export type ForceOptions = {
   readonly logger: Pick<Logger, 'info' | 'warn'>;
   /** The URLs at which the other members will reach this member. Default: its current peer URLs. */
   readonly peerUrls?: readonly string[] | undefined;
-  /** The number by which the revision is raised. If it is not 0, the history is compacted. Default: 1,000,000,000. */
+  /** The least number by which the revision is raised. Any bump but 0 compacts the history. */
   readonly bumpRevision?: number | undefined;
+  /** Its time chooses the new revision, unless the bump is 0 or leads higher. Default: the host's clock. */
+  readonly clock?: Pick<Clock, 'wallMs'>;
   /** The listing of the continuous backup. With it, the bump is multiplied to stay above earlier recoveries and restores. */
   readonly catalog?: Catalog | undefined;
   /** The recovery changes nothing unless this resolves to true. */
@@ -68,6 +72,8 @@ export type ForcedCluster = LostQuorum & {
   /** The revision at which the new cluster begins, and the bump that it includes. */
   readonly revision: number;
   readonly bumpRevision: number;
+  /** Whether the clock has chosen that revision. Otherwise an earlier recovery may have begun at the same one. */
+  readonly followsClock: boolean;
   /** The snapshot with the state and the history before the bump. */
   readonly historyFile: string;
   /** The id of the old cluster, to which that snapshot belongs. */
@@ -93,12 +99,17 @@ type LogEnd = {
  * revision is bumped once however often a call is interrupted. packages/storage/FORMAT.md has the steps.
  *
  * Resolves with null if `confirm` resolves to false. Rejects with a StorageError, an EngineError or a SnapshotError,
- * or with a ConfigurationError if a peer URL is invalid.
+ * or with a ConfigurationError if a peer URL is invalid, or if the clock is past 2057 and no bump is given.
  */
 export async function forceNewCluster(options: ForceOptions): Promise<ForcedCluster | null> {
-  const { path, random, logger, signal } = options;
+  const { path, random, logger, signal, clock = new SystemClock() } = options;
   const fileSystem = diskOfStore(options.fileSystem, path);
   const peerUrls = options.peerUrls?.map(checkedUrl);
+  const clockRevision = revisionAt(clock.wallMs());
+  if (options.bumpRevision === undefined && clockRevision === undefined) {
+    const message = advice`${lateClock}. Correct the clock, or ${{ kind: 'recover-with-bump', path }}, where N raises the revision above all that clients have seen`;
+    throw new ConfigurationError([{ source: null, message }]);
+  }
   await using parts = new CleanupStack();
   const directory = await DataDirectory.open({ fileSystem, path, random, identity: expectFound(path) });
   parts.defer(() => directory.close());
@@ -120,33 +131,30 @@ export async function forceNewCluster(options: ForceOptions): Promise<ForcedClus
   const summary = await summarizeSnapshot(history.content());
   // Use a later term than any that this member has seen, so that the member can vote for itself.
   const description = { index: toLogIndex(end.index + 1), term: toTerm(end.term + 1), configuration };
-  const { clusterId, bumpRevision, replaces } = planRecovery(options, {
+  const { clusterId, bumpRevision, replaces } = planRestore(options.catalog, {
     sourceId: history.header.clusterId,
     revision: summary.revision,
+    bumpRevision: options.bumpRevision,
+    isAlone: true,
+    clockRevision,
     idOf: (bump, attempt) => recoveredClusterId(lost, [end.term, bump, attempt]),
   });
   await beginCluster(survivor, { history, summary, bumpRevision, replaces }, { clusterId, description });
   const revision = summary.revision + bumpRevision;
   const saved = { historyFile: history.path, sourceClusterId: history.header.clusterId };
-  return { ...lost, clusterId, revision, bumpRevision, ...saved };
-}
-
-function planRecovery(
-  { catalog, bumpRevision = defaultBumpRevision }: ForceOptions,
-  source: Pick<Parameters<typeof planRestore>[1], 'sourceId' | 'revision' | 'idOf'>,
-): Omit<RestorePlan, 'warnings'> {
-  if (catalog === undefined || catalog.chains.length === 0)
-    return { clusterId: source.idOf(bumpRevision, 0), bumpRevision, replaces: [] };
-  return planRestore(catalog, { ...source, bumpRevision, isAlone: true });
+  return { ...lost, clusterId, revision, bumpRevision, followsClock: revision === clockRevision, ...saved };
 }
 
 /** Tells an operator what a recovery has done to the revisions, and where the history is. */
 export function describeBump(forced: ForcedCluster): string {
-  const { revision, bumpRevision, historyFile, sourceClusterId } = forced;
+  const { revision, bumpRevision, followsClock, historyFile, sourceClusterId } = forced;
+  const doubt = followsClock
+    ? ''
+    : ' If an earlier recovery or restore of the old cluster went beyond that revision, repeat this one with a larger bump.';
   const bump =
     bumpRevision === 0
       ? `The revision stays ${revision}, and the history is kept.`
-      : `The revision rose by ${bumpRevision} to ${revision}, so that no fencing token is reused. That has compacted the history. If an earlier recovery or restore of the old cluster went beyond that revision, repeat this one with a larger bump.`;
+      : `The revision rose by ${bumpRevision} to ${revision}, so that no fencing token is reused. That has compacted the history.${doubt}`;
   return `${bump} ${historyFile} is a snapshot of the old cluster ${sourceClusterId.toString(16)} with its history, which "quorate undo" can read. Delete its folder when you have checked the data.`;
 }
 

@@ -3,11 +3,10 @@ import { test } from 'node:test';
 import { RecordingLogger } from '@quorate/api/testing';
 import { seededRandom } from '@quorate/raft/testing';
 import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
-import { inspect, survivor } from '../../testing/survivor.ts';
+import { clockRevision, inspect, survivor } from '../../testing/survivor.ts';
 import { forceNewCluster } from './force-new-cluster.ts';
 import { restartAlone } from './restart-alone.ts';
 
-const bumped = 1_000_000_005;
 const start = (options, forceNewCluster = true) =>
   restartAlone({ ...options, configuration: { dataDir: '/data', forceNewCluster } });
 
@@ -29,7 +28,7 @@ for (const members of [1, 3]) {
     await start(options);
     assert.equal(options.logger.count('acts once, and is ignored now'), 1);
     const { addresses, revision } = await inspect(options);
-    assert.deepEqual([addresses.length, revision], [1, bumped]);
+    assert.deepEqual([addresses.length, revision], [1, clockRevision]);
   });
 }
 
@@ -72,7 +71,7 @@ for (const fault of [{ kind: 'fail', code: 'EIO' }, { kind: 'process-death' }, {
       const { identity, snapshotCluster, addresses, revision, keys } = await inspect(options);
       assert.deepEqual(
         [snapshotCluster, identity.origin.sourceId, addresses.length, revision, keys.length],
-        [identity.clusterId, 7n, 1, bumped, 4],
+        [identity.clusterId, 7n, 1, clockRevision, 4],
         `step ${step}`,
       );
     }

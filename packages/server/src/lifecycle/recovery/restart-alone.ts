@@ -9,7 +9,10 @@ import { hasUnfinishedRecovery, wasRecovered } from './recovery-marks.ts';
 
 export const importRecovery = importOnce(async () => import('./force-new-cluster.ts'));
 
-export type RestartAloneOptions = Pick<ForceOptions, 'fileSystem' | 'random' | 'engines' | 'signal'> & {
+export type RestartAloneOptions = Pick<
+  ForceOptions,
+  'fileSystem' | 'clock' | 'random' | 'engines' | 'signal'
+> & {
   readonly configuration: Pick<ServerConfiguration, 'dataDir' | 'forceNewCluster'>;
   readonly logger: Logger;
 };
