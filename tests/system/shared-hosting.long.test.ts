@@ -16,8 +16,10 @@ import {
   SharingProcesses,
 } from './harness/sharing-process.ts';
 
-const releases = { '1.0.0': 'c562569a', '1.1.0': 'e526807e' };
-const outdated = '919551ce';
+const releases = { '2.0.0': '163389ee' };
+const outdated = { '0.7.0': '919551ce', '1.1.0': 'e526807e' };
+const bothWays =
+  /before 2\.0\.0.*: upgrade all processes to 2\.0\.0 first, or stop all of them and upgrade them together/;
 const backupOf = ({ directory }: SharingProcesses) => ({
   backupUrl: pathToFileURL(join(directory, 'backup')).href,
 });
@@ -185,20 +187,20 @@ describe('the host of a shared directory', {
       assert.equal(await plain.call('increment', 'n'), 3);
     });
 
-  test('raises the cluster version only when no process of 1.1.0 can take over', {
-    skip: missingRelease(releases['1.1.0']),
+  test('raises the cluster version only when no process of 2.0.0 can take over', {
+    skip: missingRelease(releases['2.0.0']),
   }, async () => {
     await using processes = await SharingProcesses.create();
-    await Release.of(releases['1.1.0']);
+    await Release.of(releases['2.0.0']);
     const host = await processes.open({ settings: { 'hold-cluster-version': true } });
     await processes.open();
     const [old, script] = [processes.start(), processes.start()];
-    await old.call('open', { dataDir: processes.dataDir }, releases['1.1.0']);
-    await script.call('open', { dataDir: processes.dataDir, mayHost: false }, releases['1.1.0']);
+    await old.call('open', { dataDir: processes.dataDir }, releases['2.0.0']);
+    await script.call('open', { dataDir: processes.dataDir, mayHost: false }, releases['2.0.0']);
     assert.equal(await old.call('increment', 'n'), 1);
     await assert.rejects(
       host.call('raiseVersion'),
-      new RegExp(`release 1\\.x in process ${old.pid}, so upgrade`),
+      new RegExp(`release 2\\.0\\.0 in process ${old.pid}, so upgrade`),
     );
     assert.match(
       JSON.stringify(await host.call('concerns')),
@@ -209,12 +211,70 @@ describe('the host of a shared directory', {
     assert.equal(await script.call('increment', 'n'), 2);
   });
 
-  test('refuses a host of a release before 1.0.0', { skip: missingRelease(outdated) }, async () => {
+  test('answers the command of 2.0.0', { skip: missingRelease(releases['2.0.0']) }, async () => {
     await using processes = await SharingProcesses.create();
-    await Release.of(outdated);
-    const old = processes.start();
-    await old.call('open', { dataDir: processes.dataDir }, outdated);
-    await assert.rejects(processes.open(), /runs a release before 1\.0\.0: stop or upgrade/);
-    assert.equal(await old.call('increment', 'n'), 1);
+    const old = await Release.of(releases['2.0.0']);
+    await processes.open();
+    const { code, stderr } = await old.quorate([
+      'put',
+      'key',
+      'value',
+      `--data-dir=${processes.dataDir}`,
+      '--timeout=2m',
+    ]);
+    assert.equal(code, 0, stderr);
+  });
+
+  for (const [name, commit] of Object.entries(outdated))
+    test(`refuses a host of ${name}, and opens its data when it has ended`, {
+      skip: missingRelease(commit),
+    }, async () => {
+      await using processes = await SharingProcesses.create();
+      await Release.of(commit);
+      const old = processes.start();
+      await old.call('open', { dataDir: processes.dataDir }, commit);
+      await assert.rejects(processes.open(), bothWays);
+      assert.equal(await old.call('increment', 'n'), 1);
+      await old.end('close');
+      assert.equal(await (await processes.open()).call('increment', 'n'), 2);
+    });
+
+  describe('beside a process of 1.1.0', { skip: missingRelease(outdated['1.1.0']) }, () => {
+    const held = { settings: { 'hold-cluster-version': true } };
+    const openOld = async (processes: SharingProcesses, options = {}): Promise<SharingProcess> => {
+      await Release.of(outdated['1.1.0']);
+      const old = processes.start();
+      await old.call('open', { dataDir: processes.dataDir, ...options }, outdated['1.1.0']);
+      return old;
+    };
+
+    test('a host refuses it, and keeps the member', async () => {
+      await using processes = await SharingProcesses.create();
+      const host = await processes.open(held);
+      for (const options of [{}, { mayHost: false }, backupOf(processes)]) {
+        // A process that is slow to introduce itself opens the member first, and is refused then.
+        await assert.rejects(async () => {
+          const old = await openOld(processes, options);
+          for (;;) await old.call('increment', 'old');
+        }, bothWays);
+      }
+      assert.deepEqual([await host.call('increment', 'n'), await hostOf([host])], [1, host]);
+    });
+
+    test('a process that uses the member waits while that has the lock, and goes on afterwards', async () => {
+      await using processes = await SharingProcesses.create();
+      const host = await processes.open(held);
+      const guest = await processes.open(held);
+      guest.signal('SIGSTOP');
+      await host.kill();
+      const old = await openOld(processes);
+      guest.signal('SIGCONT');
+      assert.equal(await old.call('increment', 'n'), 1);
+      await eventually('the guest says why it waits', async () =>
+        assert.rejects(guest.call('get', 'n', { timeoutMs: 500 }), bothWays),
+      );
+      await old.end('close');
+      assert.equal(await guest.call('increment', 'n'), 2);
+    });
   });
 });

@@ -8,14 +8,14 @@ import { SharingProcess } from './harness/sharing-process.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 
 const program = join(import.meta.dirname, 'harness/locking-program.ts');
-const commits = { '0.7.0': '919551ce', '1.1.0': 'e526807e', 'this release': null } as const;
+const commits = { '0.7.0': '919551ce', '2.0.0': '163389ee', 'this release': null } as const;
 type ReleaseName = keyof typeof commits;
-const releases = ['1.1.0', 'this release'] as const;
-const skip = missingRelease(commits['1.1.0']);
+const releases = ['2.0.0', 'this release'] as const;
+const skip = missingRelease(commits['2.0.0']);
 const twoHoursMs = 2 * 3_600_000;
 
 async function setUp(context: TestContext) {
-  await Release.of(commits['1.1.0']);
+  await Release.of(commits['2.0.0']);
   const directory = await TemporaryDirectory.create();
   const dataDir = join(directory.path, 'data');
   const started: SharingProcess<Commands>[] = [];
@@ -43,7 +43,7 @@ for (const first of releases) {
       const owner = await open(client);
       await owner.call('lock');
       assert.equal(await owner.call('renew'), 0);
-      for (const next of ['this release', '1.1.0', 'this release'] as const) {
+      for (const next of ['this release', '2.0.0', 'this release'] as const) {
         // A stopped owner does not become the host.
         owner.signal('SIGSTOP');
         await host.kill();

@@ -143,7 +143,7 @@ type Layout = { readonly endpoints: readonly string[]; readonly posts: readonly 
 
 /**
  * There are two workers and two producers, so that one of each is a guest. The computing worker never hosts, because it would
- * block the store. Nor does release 1.1.0, because the soak judges the current member.
+ * block the store. Nor does release 2.0.0, because the soak judges the current member.
  */
 async function planShared(directory: string): Promise<Layout> {
   // The first call installs the release, with a warning that no process of the run may print.

@@ -64,7 +64,7 @@ export function checkSpecialWorkers(setup: Setup, audit: CommitAudit): readonly 
     return check;
   };
   const computing = checkEnds('computing', 'the computing worker');
-  return setup === 'shared' ? [computing, checkEnds('old', 'the worker of release 1.1.0')] : [computing];
+  return setup === 'shared' ? [computing, checkEnds('old', 'the worker of release 2.0.0')] : [computing];
 }
 
 /** All jobs and schedulers must have been removed. */

@@ -59,7 +59,7 @@ async function libraryOf(access: Access): Promise<Library> {
   if (!('member' in access) || access.release === undefined) return { openMember, quorateBackend };
   const release = await Release.of(access.release);
   return {
-    ...(await release.import<Pick<Library, 'openMember'>>('cli', 'embedded/index')),
+    ...(await release.library()),
     ...(await release.import<Pick<Library, 'quorateBackend'>>('adapters', 'bullmq')),
   };
 }

@@ -50,7 +50,7 @@ export async function checkRepeatedCalls(directory: string, times: FaultTimes): 
 }
 
 /** A fault counts only if it met the holder between its last renewal of the lock and the lock's deadline. */
-function causeOf({ lock }: Stall, times: FaultTimes): FaultTime['kind'] | 'release 1.1.0' | 'none' {
+function causeOf({ lock }: Stall, times: FaultTimes): FaultTime['kind'] | 'none' {
   if (lock === null) return 'none';
   const { holder, deadlineMs } = lock;
   const lockMs = titleOf(holder) === 'computing' ? computingLockDurationMs : lockDurationMs;
@@ -58,7 +58,7 @@ function causeOf({ lock }: Stall, times: FaultTimes): FaultTime['kind'] | 'relea
     .of(holder, deadlineMs - lockMs, deadlineMs)
     .filter(({ fromMs, untilMs }) => untilMs - fromMs >= explainingFaultMinMs);
   const fault = faults.find(({ kind }) => kind !== 'outage') ?? faults[0];
-  return fault?.kind ?? (titleOf(holder) === 'old' ? 'release 1.1.0' : 'none');
+  return fault?.kind ?? 'none';
 }
 
 function describe({ job, start, lock, revision, seenMs }: Stall, times: FaultTimes): string {

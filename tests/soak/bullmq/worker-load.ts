@@ -20,7 +20,7 @@ import {
 const stalledRunMs = 2_000;
 const logLinesAtOnce = 250;
 
-/** `old` runs release 1.1.0, and `computing` blocks its event loop. Both share their queues with ordinary workers. */
+/** `old` runs release 2.0.0, and `computing` blocks its event loop. Both share their queues with ordinary workers. */
 export type WorkerKind = 'worker' | 'old' | 'computing';
 
 const queuesOf: Readonly<Record<WorkerKind, readonly QueueName[]>> = {

@@ -1,6 +1,6 @@
 // What the producers, the workers and the audit agree on.
 
-/** Their jobs are small, so the worker of release 1.1.0 takes them too. */
+/** Their jobs are small, so the worker of release 2.0.0 takes them too. */
 export const smallQueueNames = ['work', 'limited'] as const;
 /** `busy` has the children of large flows and the jobs with long logs. `reports` has those flows' parents and the awaited jobs. */
 export const workedQueueNames = [...smallQueueNames, 'busy', 'reports'] as const;
@@ -10,8 +10,8 @@ export const queueNames = [...workedQueueNames, 'backlog'] as const;
 export type SmallQueueName = (typeof smallQueueNames)[number];
 export type QueueName = (typeof queueNames)[number];
 
-/** The commit of release 1.1.0. */
-export const oldRelease = 'e526807e';
+/** The commit of release 2.0.0. */
+export const oldRelease = '163389ee';
 export const largeFlowChildren = 300;
 export const longLogLines = 2_000;
 /** The computing worker blocks its event loop this long for each job. */

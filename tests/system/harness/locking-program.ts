@@ -12,9 +12,7 @@ const commands = {
   /** Without `commit`, it uses this release. */
   async open(dataDir: string, commit: string | null) {
     const { openMember } =
-      commit === null
-        ? await import('quorate')
-        : await (await Release.of(commit)).import<typeof import('quorate')>('cli', 'embedded/index');
+      commit === null ? await import('quorate') : await (await Release.of(commit)).library();
     // Without the hold, this release would give a new directory a version that earlier releases cannot open.
     const settings = commit === null ? { 'hold-cluster-version': true } : {};
     member = await openMember({ dataDir, shared: true, settings });

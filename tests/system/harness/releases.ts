@@ -37,11 +37,11 @@ const chosen = <Each>(list: readonly Each[]): Each[] =>
 /** Those that the tests take: all, or by `QUORATE_TEST_RELEASES` only the `latest` one, or only the `older` ones. */
 export const earlierReleases = chosen(releases);
 
-/** The same choice among the releases 1.x, whose clusters can be held below version 6. */
+/** The same choice among the releases 1.x, whose clusters are upgraded through 2.0.0, or with all members stopped. */
 export const releasesOf1x = chosen(releases.filter(({ name }) => name.startsWith('1.')));
 
-/** Those of `earlierReleases` that can run beside today's. Releases before 1.0 are upgraded with all members stopped. */
-export const rollingReleases = earlierReleases.filter(({ name }) => !name.startsWith('0.'));
+/** Those of `earlierReleases` that can run beside today's. */
+export const rollingReleases = earlierReleases.filter(({ name }) => !/^[01]\./.test(name));
 
 /** A value for `skip` of a test that needs a release: false if git has its commit, else a reason. */
 export function missingRelease(commit: string): string | false {
@@ -86,6 +86,12 @@ export class Release {
   /** Imports one of its packages, such as `kv`. `entry` is a path below its `src`, without the extension. */
   async import<Exports>(name: string, entry = 'index'): Promise<Exports> {
     return import(pathToFileURL(join(this.#directory, 'packages', name, `src/${entry}.js`)).href);
+  }
+
+  /** Imports what its package `quorate` exports. */
+  async library(): Promise<typeof import('quorate')> {
+    const hasOwnPackage = existsSync(join(this.#directory, 'packages/embedded'));
+    return hasOwnPackage ? this.import('embedded') : this.import('cli', 'embedded/index');
   }
 }
 

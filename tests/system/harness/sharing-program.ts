@@ -22,7 +22,7 @@ const commands = {
   /** With `commit`, it uses that release. */
   async open(options: OpenMemberOptions, commit?: string) {
     const release = commit === undefined ? null : await Release.of(commit);
-    const library = await release?.import<typeof import('quorate')>('cli', 'embedded/index');
+    const library = await release?.library();
     member = await (library?.openMember ?? openMember)({
       shared: true,
       logger: { info: record, warn: record, error: record },

@@ -60,14 +60,10 @@ export async function describeHost(
     if (state?.isOpen === true && states.push(state) > 0) done.abort();
   };
   while (!ended.aborted) {
-    if (
-      !(await followHost(
-        await connectToHost(dataDir, triesMax, ended),
-        { heard, ticked: () => undefined },
-        ended,
-      ))
-    )
-      await sleep(retryPauseMs);
+    const socket = await connectToHost(dataDir, triesMax, ended);
+    // The host sends its state at once only to a caller that has sent a message.
+    socket.write('{}\n');
+    if (!(await followHost(socket, { heard, ticked: () => undefined }, ended))) await sleep(retryPauseMs);
   }
   const [state] = states;
   if (state === undefined) throw await silence(dataDir);

@@ -1,20 +1,29 @@
 import type { Socket } from 'node:net';
 import { deservesHandover, rankSuccessors } from './decide-hosting.ts';
-import { type HostState, type Introduction, parseIntroduction } from './shared-state.ts';
+import { type HostState, type Introduction, parseIntroduction, refusalOfOutdated } from './shared-state.ts';
 
 const lineMaxBytes = 4_096;
+/**
+ * A process gets the state only after its first message, so that an outdated one is refused before it has opened the member. The
+ * command of 2.0.0 sends none, and gets the state after so many heartbeats.
+ */
+const silentBeatsMax = 5;
 
 /** Another process that is connected to the host's socket. */
 export type Guest = {
   readonly socket: Socket;
   /** Null until the process has introduced itself. One that only checks whether a host listens never does. */
   introduction: Introduction | null;
+  /** Whether it runs a release before 2.0.0. It then has no introduction, so it never gets a rank or a handover. */
+  isOutdated: boolean;
+  /** The heartbeats that remain until it gets the state without having sent a message. */
+  beatsToWait: number;
   /** The state that it got last. */
   sentLine: string;
 };
 
 export interface GuestObserver {
-  /** A process has connected, or has introduced itself. */
+  /** A process has connected, or has sent its first message. */
   guestsChanged(): void;
   /** A process that deserves a handover asks for one. It asks again at each heartbeat. */
   askedForHandover(guest: Guest): void;
@@ -43,7 +52,7 @@ export class Guests {
 
   /** The release and the id of a process that may host and is older than the release `own`, or null. */
   olderSuccessor(own: string): string | null {
-    for (const { mayHost, pid, release = '1.x' } of this.introductions) {
+    for (const { mayHost, pid, release } of this.introductions) {
       if (mayHost && release.localeCompare(own, 'en', { numeric: true }) < 0)
         return `${release} in process ${pid}`;
     }
@@ -51,7 +60,13 @@ export class Guests {
   }
 
   accept(socket: Socket): void {
-    const guest: Guest = { socket, introduction: null, sentLine: '' };
+    const guest: Guest = {
+      socket,
+      introduction: null,
+      isOutdated: false,
+      beatsToWait: silentBeatsMax,
+      sentLine: '',
+    };
     this.#all.add(guest);
     socket.on('error', () => socket.destroy());
     // The other guests keep their order, so their new ranks can wait for the next heartbeat.
@@ -61,9 +76,14 @@ export class Guests {
       const lines = (rest + text).split('\n');
       rest = lines.pop() ?? '';
       if (rest.length > lineMaxBytes) socket.destroy();
-      for (const line of lines) this.#receive(guest, line);
+      for (const line of lines) if (line !== '') this.#receive(guest, line);
     });
     this.#observer.guestsChanged();
+  }
+
+  /** Call it at each heartbeat. Beats are counted, not timed, so that a pause of the host does not count. */
+  beat(): void {
+    for (const guest of this.#all) guest.beatsToWait -= 1;
   }
 
   /** Sends each process the state, or an empty line if it has that state already. With `isRanked`, each also gets its rank. */
@@ -73,7 +93,10 @@ export class Guests {
       // A process that does not read gets the newest state when it reads again.
       if (guest.socket.writableLength > 0) continue;
       const isChosen = guest === this.chosen;
-      const line = JSON.stringify({ ...state, rank: ranks?.get(guest), ...(isChosen && { isChosen }) });
+      const own = guest.isOutdated
+        ? refusalOfOutdated(state)
+        : { ...state, rank: ranks?.get(guest), ...(isChosen && { isChosen }) };
+      const line = guest.beatsToWait > 0 ? '' : JSON.stringify(own);
       guest.socket.write(line === guest.sentLine ? '\n' : `${line}\n`);
       guest.sentLine = line;
     }
@@ -84,13 +107,18 @@ export class Guests {
   }
 
   #receive(guest: Guest, line: string): void {
-    const introduction = parseIntroduction(line);
-    // A later release may send lines of other kinds.
-    if (introduction === null) return;
+    const message = parseIntroduction(line);
+    const introduction = message === 'outdated' ? null : message;
     const isFirst = guest.introduction === null;
-    guest.introduction = introduction;
+    guest.beatsToWait = 0;
+    guest.isOutdated ||= message === 'outdated';
+    // The command does not introduce itself, and a later release may send lines of other kinds.
+    if (introduction !== null) guest.introduction = introduction;
     if (isFirst) this.#observer.guestsChanged();
-    if (introduction.asksForHandover && deservesHandover(introduction.capabilities, this.#capabilities))
+    if (
+      introduction?.asksForHandover === true &&
+      deservesHandover(introduction.capabilities, this.#capabilities)
+    )
       this.#observer.askedForHandover(guest);
   }
 

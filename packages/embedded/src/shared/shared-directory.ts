@@ -351,7 +351,12 @@ export class SharedDirectory implements HostingProcess {
     const { view } = this;
     if (view.hasEnded) return;
     const outdated = findOutdatedHost(state);
-    if (outdated !== null) return view.fail(outdated);
+    if (outdated !== null) {
+      // An old script may get the lock between two hosts. The processes that use the member already wait for its end.
+      if (!view.hasOpened) view.fail(outdated);
+      view.obstacle = { cause: `cannot be used: ${outdated.message}`, hint: `Stop process ${state.pid}.` };
+      return;
+    }
     [view.holder, view.obstacle] = [`process ${state.pid}`, null];
     this.#succession.follows(state, performance.now());
     if (state.isOpen) {

@@ -104,7 +104,10 @@ export class SharedHost implements DirectoryHost, GuestObserver {
       if (host.#running !== null && host.#guests.chosen === null)
         await rm(handoverSocketOf(dataDir), { force: true });
     });
-    host.#heartbeat = setInterval(() => host.#publish(), heartbeatMs);
+    host.#heartbeat = setInterval(() => {
+      host.#guests.beat();
+      host.#publish();
+    }, heartbeatMs);
     parts.defer(async () => host.#recording);
     const started = host.#start();
     parts.defer(async () => started.then(async () => host.#running?.close()));

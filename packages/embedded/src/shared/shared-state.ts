@@ -52,8 +52,7 @@ export type HostState = SharedIdentity & {
 /** A process sends this, as one line of JSON, when it has connected, and again to ask for a handover or to report `displacedBackups`. */
 export type Introduction = {
   readonly pid: number;
-  /** A process of 1.x does not send it. */
-  readonly release?: string;
+  readonly release: string;
   /** See `backupsOf`. */
   readonly backups: readonly string[];
   /** See `OwnBackups.displaced`. */
@@ -67,14 +66,14 @@ export type Introduction = {
   readonly hasFailedStart: boolean;
 };
 
-/** Null if the line is not an introduction. */
-export function parseIntroduction(line: string): Introduction | null {
+/** Null if the line is not an introduction, and `outdated` for one of a release before 2.0.0, which does not name itself. */
+export function parseIntroduction(line: string): Introduction | 'outdated' | null {
   try {
     const introduction = Object(JSON.parse(line)) as Introduction;
-    const { capabilities, backups, displacedBackups, openedMs } = introduction;
-    return [capabilities, backups, displacedBackups].every(Array.isArray) && typeof openedMs === 'number'
-      ? introduction
-      : null;
+    const { release, capabilities, backups, displacedBackups, openedMs } = introduction;
+    if (typeof openedMs !== 'number') return null;
+    if (typeof release !== 'string') return 'outdated';
+    return [capabilities, backups, displacedBackups].every(Array.isArray) ? introduction : null;
   } catch (error) {
     if (error instanceof SyntaxError) return null;
     throw error;
@@ -93,11 +92,22 @@ export function identityOf({ name, initialCluster, listenPeerUrls }: ServerConfi
   return { name, members: members.sort().join(', ') };
 }
 
-/** Why no process can use this host, or null. A host before 1.0.0 sends a state that lacks fields. */
-export function findOutdatedHost({ pid, release }: Partial<HostState>): ServerError | null {
-  if (release !== undefined && !release.startsWith('0.')) return null;
-  const message = `the data directory is in use by process ${pid}, which runs a release before 1.0.0: stop or upgrade that process first`;
+const upgradeAdvice = 'upgrade all processes to 2.0.0 first, or stop all of them and upgrade them together';
+
+/** Why no process can use this host, or null. The state of a host before 0.8.0 names no release. */
+export function findOutdatedHost({ pid, release = '0' }: Partial<HostState>): ServerError | null {
+  if (Number.parseInt(release, 10) >= 2) return null;
+  const message = `the data directory is in use by process ${pid}, which runs a release before 2.0.0 and cannot share it with this one: ${upgradeAdvice}`;
   return new ServerError('locked', message);
+}
+
+/**
+ * The state that a host sends to a process of a release before 2.0.0. Such a process takes the failure of an open member as
+ * final, and reports it. After any other failure it might try to host.
+ */
+export function refusalOfOutdated(state: HostState): HostState {
+  const message = `this process runs a release before 2.0.0, and cannot share the data directory with release ${state.release} in process ${state.pid}: ${upgradeAdvice}`;
+  return { ...state, isOpen: true, failure: { message, code: 'locked' } };
 }
 
 /** The error for a process whose options name another member than those of the host. Null if they agree. */

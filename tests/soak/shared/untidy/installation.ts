@@ -7,11 +7,11 @@ import { succeed } from '../../../system/harness/command.ts';
 import { installPackage } from '../../../system/harness/installed-package.ts';
 import { Release } from '../../../system/harness/releases.ts';
 
-const oldCommit = 'e526807e';
+const oldCommit = '163389ee';
 const source = fileURLToPath(new URL('program.ts', import.meta.url));
 
 export type User = { readonly uid: number; readonly gid: number };
-export type ReleaseName = 'current' | '1.1.0';
+export type ReleaseName = 'current' | '2.0.0';
 
 /** The files of the machine, in one directory. The user `nobody` may be unable to read the checkout, so Node.js and both releases are copied. */
 export class Installation {
@@ -64,8 +64,8 @@ export class Installation {
     await bundle(this.programOf('current'), 'quorate');
     const oldMain = (await Release.of(oldCommit)).command.at(-1) ?? '';
     const options = { recursive: true, verbatimSymlinks: true };
-    await cp(join(oldMain, '../../../..'), dirname(this.programOf('1.1.0')), options);
-    await bundle(this.programOf('1.1.0'), './packages/cli/src/embedded/index.js');
+    await cp(join(oldMain, '../../../..'), dirname(this.programOf('2.0.0')), options);
+    await bundle(this.programOf('2.0.0'), './packages/embedded/src/index.js');
   }
 }
 

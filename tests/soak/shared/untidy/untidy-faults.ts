@@ -54,7 +54,7 @@ export class UntidyFaults {
     'sockets are deleted, and the host ends': async () => this.#deleteSockets(true),
     'host ends during a reinstall': async () => this.#endHostDuringReinstall(),
     'second program hosts': async () => this.#letSecondHost(),
-    '1.1.0 hosts': async () => this.#letOldHost(),
+    '2.0.0 hosts': async () => this.#letOldHost(),
     'root hosts': async () => this.#letRootHost(),
     'no process can host': async () => this.#leaveNoHost(),
   };
@@ -83,7 +83,7 @@ export class UntidyFaults {
     return name;
   }
 
-  /** Resolves to the worker that hosts. It replaces a host of 1.1.0, as an upgrade does. */
+  /** Resolves to the worker that hosts. It replaces a host of 2.0.0, as an upgrade does. */
   async letServiceHost(): Promise<Program> {
     const machine = this.#machine;
     const host = await machine.lastingHost();
@@ -98,7 +98,7 @@ export class UntidyFaults {
     await this.#machine.launch(this.#random.pick(['old-service', 'old-second']));
   }
 
-  /** Starts the workers and the process of 1.1.0 that are missing. */
+  /** Starts the workers and the process of 2.0.0 that are missing. */
   async #restart(): Promise<void> {
     const machine = this.#machine;
     while (machine.workers.length < 2) await machine.launch('service');
@@ -164,7 +164,7 @@ export class UntidyFaults {
     await this.#restart();
   }
 
-  /** Pauses the process of 1.1.0 until another process has taken over. */
+  /** Pauses the process of 2.0.0 until another process has taken over. */
   async #endHostWithoutOld(host: Program, how: Ending): Promise<void> {
     const machine = this.#machine;
     if (host === machine.old) return machine.end(host, how);

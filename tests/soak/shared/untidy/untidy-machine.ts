@@ -20,11 +20,11 @@ type Traits = {
 const kinds = {
   service: { hasBackup: true, options: { thread: true } },
   second: {},
-  'old-service': { release: '1.1.0', hasBackup: true },
-  'old-second': { release: '1.1.0' },
+  'old-service': { release: '2.0.0', hasBackup: true },
+  'old-second': { release: '2.0.0' },
   script: {},
   'client-script': { options: { mayHost: false } },
-  'old-script': { release: '1.1.0' },
+  'old-script': { release: '2.0.0' },
   'root-script': { isRoot: true },
   'root-client-script': { isRoot: true, options: { mayHost: false } },
   'root-backup-script': { isRoot: true, hasBackup: true },
@@ -38,7 +38,7 @@ export type Program = {
   leaseId: bigint | null;
 };
 
-/** One store, and the programs that share it. Between two faults, two workers of the service, the second program and one of 1.1.0 run. */
+/** One store, and the programs that share it. Between two faults, two workers of the service, the second program and one of 2.0.0 run. */
 export class UntidyMachine extends LoadedProcesses<Program> {
   readonly installation: Installation;
   readonly directory: string;
@@ -131,7 +131,7 @@ export class UntidyMachine extends LoadedProcesses<Program> {
     // The log reaches its full length early in the run.
     const backup = hasBackup && { backupUrl: this.backupUrl, settings: { 'snapshot-count': 2_000 } };
     const all = { dataDir: this.dataDir, shared: true, ...backup, ...options };
-    // The hold keeps the store at the version that 1.1.0 can host.
+    // The hold keeps the store at a version that the old release can host.
     const settings = { 'hold-cluster-version': true, ...all.settings };
     await process.call('open', { ...all, settings }, this.directory, program.name);
     return program;
