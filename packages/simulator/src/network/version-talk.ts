@@ -1,6 +1,6 @@
 import { clusterVersionMax, firstRaisedVersion } from '@quorate/kv';
 import type { MemberId } from '@quorate/raft';
-import type { PeerRequest, PeerResponse } from '@quorate/replica';
+import { type PeerRequest, type PeerResponse, servedVersionMin } from '@quorate/replica';
 import type { Kernel } from '../kernel/kernel.ts';
 
 /** The pings that a process has sent at one time. */
@@ -43,8 +43,12 @@ export class VersionTalk {
     return new Map(ended.flatMap(({ announced }) => [...announced]));
   }
 
-  /** Whether the process refuses a new connection with this peer, as the server's transport does after the raise. */
+  /**
+   * Whether the process refuses a new connection with this peer, as the server's transport does. A peer below `servedVersionMin`
+   * stands for a release that cannot run beside this one, and any other old peer is refused only after the raise.
+   */
   refuses(peer: VersionTalk): boolean {
+    if (peer.max < servedVersionMin && this.max >= servedVersionMin) return true;
     const required = this.#formatVersion();
     return required >= firstRaisedVersion && peer.max < required;
   }
