@@ -11,7 +11,7 @@ export type ExtraTopic = {
   readonly sources: readonly string[];
 };
 
-/** The suite `long` runs it for the latest release, and the suite `extra` for the others. */
+/** The suite `long` runs it for the latest release and the latest of 1.x, and the suite `extra` for the others. */
 export const rollingUpgradeFile = 'tests/system/rolling-upgrade.long.test.ts';
 
 const build = ['package.json', 'package-lock.json', 'bin/**', 'release/*.{ts,js,json}'];

@@ -1,4 +1,4 @@
-// Releases before 1.0 are upgraded with all members stopped. The members then raise the cluster version before they serve.
+// Releases before 1.0 can only be upgraded with all members stopped. The members then raise the cluster version before they serve.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';

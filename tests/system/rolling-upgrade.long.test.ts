@@ -26,6 +26,9 @@ const embedding: Command = [
 ];
 const isShort = process.env['QUORATE_TEST_SHORT'] !== undefined;
 const engines = ['lmdb', 'sqlite', 'memory'];
+const hold = '--hold-cluster-version';
+/** The commit of 2.0.0, which runs beside both 1.x and today's release. */
+const bridge = '163389ee';
 const root = { name: 'root', password: 'secret' };
 
 for (const { commit, version } of rollingReleases) {
@@ -63,72 +66,54 @@ for (const { commit, version } of rollingReleases) {
   });
 }
 
-// With the hold, a new cluster of 1.x stays at version 1.
-for (const { commit } of releasesOf1x) {
-  const skip = missingRelease(commit);
-  const startHeld = async (cluster: TestCluster): Promise<Release> => {
+for (const { commit } of rollingReleases) {
+  test(`a cluster of ${commit} that is held at version 6 is upgraded under load`, {
+    skip: missingRelease(commit),
+  }, async () => {
     const old = await Release.of(commit);
-    for (const member of cluster.members) member.command = old.command;
-    await cluster.startAll();
-    await cluster.catchUp();
-    assert.equal((await cluster.client.clusterVersion()).version, 1);
-    return old;
-  };
-  const held = { secure: false, flags: ['--hold-cluster-version'] };
-
-  test(`the first upgraded member raises a held cluster of ${commit} to version 6, under load`, {
-    skip,
-  }, async () => {
-    await using cluster = await TestCluster.prepare(held);
-    const old = await startHeld(cluster);
-    await lead(cluster, cluster.member(2));
-    await using load = new UpgradeLoad(cluster);
-    for (const command of [serving, old.command]) {
-      for (const member of cluster.members) {
-        await load.progress();
-        await replace(cluster, member, command);
-        assert.equal((await cluster.client.clusterVersion()).version, 6);
-      }
-    }
-    await load.progress();
-    await load.finish();
+    await using cluster = await TestCluster.prepare({ secure: false, flags: [hold] });
+    await startWith(cluster, old.command);
+    await rollThrough(cluster, [serving, old.command, serving]);
+    assert.equal(await cluster.client.raiseClusterVersion(), clusterVersionMax);
   });
+}
 
-  test(`a member that joins a held cluster of ${commit} raises it to version 6`, { skip }, async () => {
-    await using cluster = await TestCluster.prepare(held);
-    await startHeld(cluster);
-    await cluster.client.put('before', 'value');
-    const learner = await newLearner(cluster, 'learner', serving);
-    learner.start();
-    await eventually('the learner serves', async () => {
-      assert.equal(await cluster.readLocally(learner, 'before'), 'value');
-    });
-    assert.equal((await cluster.client.clusterVersion()).version, 6);
-  });
+for (const { commit } of releasesOf1x) {
+  const skip = missingRelease(commit) || missingRelease(bridge);
 
-  test(`a held cluster of ${commit} serves on while its upgraded member waits for a missing one`, {
-    skip,
-  }, async () => {
-    await using cluster = await TestCluster.prepare(held);
-    await startHeld(cluster);
-    const [upgraded, kept, missing] = cluster.members;
-    await missing.stop();
-    await upgraded.stop();
-    upgraded.command = serving;
-    upgraded.start();
-    await lead(cluster, upgraded);
-    await cluster.onlyThrough(kept, async (client) =>
-      client.put(upgraded.name, 'leads', { ttlSeconds: 3_600 }),
-    );
-    await eventually('the upgraded member names the missing one', async () => {
-      assert.match(
-        (await cluster.status(upgraded)).errors.join(),
-        /m3 does not answer, so start or remove it/,
-      );
+  // With the hold, a new cluster of 1.x stays at version 1.
+  for (const [version, flags] of [
+    [1, [hold]],
+    [6, []],
+  ] as const) {
+    test(`a cluster of ${commit} at version ${version} refuses a single upgrade, and takes one with all members stopped`, {
+      skip,
+    }, async () => {
+      const old = await Release.of(commit);
+      await using cluster = await TestCluster.prepare({ secure: false, flags });
+      await startWith(cluster, old.command);
+      assert.equal((await cluster.client.clusterVersion()).version, version);
+      await cluster.client.put('before', 'value', { ttlSeconds: 3_600 });
+      await refuseSingleUpgrade(cluster, old);
+
+      await Promise.all(cluster.members.map(async (member) => member.stop()));
+      await startWith(cluster, serving);
+      assert.equal((await cluster.client.clusterVersion()).version, 6);
+      for (const member of cluster.members)
+        for (const key of ['before', 'meanwhile'])
+          assert.equal(await cluster.readLocally(member, key), 'value');
+      const put = await old.quorate(['put', 'after', 'value', '--timeout=2m'], {
+        environment: cluster.environment(),
+      });
+      assert.equal(put.code, 0, put.stderr);
     });
-    missing.start();
-    assert.equal(await cluster.readLocally(upgraded, upgraded.name), 'leads');
-    assert.equal((await cluster.client.clusterVersion()).version, 6);
+  }
+
+  test(`a held cluster of ${commit} is upgraded through 2.0.0, under load`, { skip }, async () => {
+    const [old, between] = [await Release.of(commit), await Release.of(bridge)];
+    await using cluster = await TestCluster.prepare({ secure: false, flags: [hold] });
+    await startWith(cluster, old.command);
+    await rollThrough(cluster, [between.command, serving]);
   });
 }
 
@@ -169,6 +154,46 @@ for (const { commit } of rollingReleases) {
     await checkBackup(cluster, url);
     assert.deepEqual(await cluster.client.alarms(), []);
   });
+}
+
+async function startWith(cluster: TestCluster, command: Command): Promise<void> {
+  for (const member of cluster.members) member.command = command;
+  await cluster.startAll();
+  await cluster.catchUp();
+}
+
+/** Gives each member of a held cluster each of the commands in turn, under load. */
+async function rollThrough(cluster: TestCluster, commands: readonly Command[]): Promise<void> {
+  await using load = new UpgradeLoad(cluster);
+  for (const command of commands) {
+    for (const member of cluster.members) {
+      await load.progress();
+      await replace(cluster, member, command);
+      assert.equal((await cluster.client.clusterVersion()).version, 6);
+    }
+  }
+  await load.progress();
+  await load.finish();
+}
+
+/** Today's release and the old members refuse each other. Those serve on, and the upgraded member can go back. */
+async function refuseSingleUpgrade(cluster: TestCluster, old: Release): Promise<void> {
+  const [upgraded, kept] = cluster.members;
+  await upgraded.stop();
+  upgraded.command = serving;
+  upgraded.start();
+  await eventually('both sides say why', () => {
+    assert.match(
+      upgraded.output(),
+      /m2 at .* before 2\.0\.0.*upgrade all members to 2\.0\.0 first, or stop all members and upgrade them together/,
+    );
+    assert.match(kept.output(), /m1 at .* refuses the connection: .*upgrade this member/);
+  });
+  await eventually('the old members serve', async () =>
+    cluster.onlyThrough(kept, async (client) => client.put('meanwhile', 'value')),
+  );
+  assert.equal((await fetch(`${upgraded.clientUrl}/readyz`)).status, 503);
+  await replace(cluster, upgraded, old.command);
 }
 
 /** Upgrades each member, and takes members back for a while. Snapshots travel between the releases in both directions. */

@@ -1,4 +1,3 @@
-import { firstRaisedVersion } from '@quorate/kv';
 import { type MemberVersions, versionsService } from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
 import { unary, type Method } from '../method.ts';
@@ -46,8 +45,7 @@ async function askMembers(member: Member, call: Call): Promise<MemberVersions[]>
       id,
       name: published.get(id)?.name ?? addresses.find((address) => address.id === id)?.name ?? '',
       release: announced?.release ?? '',
-      // Earlier releases count as version 1, although some of them understand version 2.
-      versionMax: announced !== null && announced.versionMax >= firstRaisedVersion ? announced.versionMax : 0,
+      versionMax: announced?.versionMax ?? 0,
       isHolding: announced?.isHolding ?? false,
     }))
     .toSorted((one, other) => (one.name < other.name ? -1 : 1));

@@ -131,6 +131,5 @@ test('includes the records before an empty value, and has the same number on eve
     driver.put('c', '2');
     const digest = driver.store.openDigest(all);
     assert.deepEqual(finish(digest), { crc: 3_886_299_165, records: 4 });
-    assert.equal(digest.tailCrc, finish(driver.store.openDigest({ ...all, firstPosition: 4 })).crc);
     await driver.store.close();
   }));

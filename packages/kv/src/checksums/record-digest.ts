@@ -44,7 +44,6 @@ export class RecordDigest {
   readonly #source: DigestSource;
   readonly #range: DigestRange;
   #checksum = 0;
-  #tailChecksum = 0;
   #recordCount = 0;
   #readBytes = 0;
   #position: number;
@@ -59,14 +58,6 @@ export class RecordDigest {
 
   get crc(): number {
     return this.#checksum;
-  }
-
-  /**
-   * The checksum of only the records after the last one with an empty value, such as a deletion. Members of earlier
-   * releases may compute this instead of `crc`, depending on their Node.js and engine.
-   */
-  get tailCrc(): number {
-    return this.#tailChecksum;
   }
 
   /** The number of included records. */
@@ -124,10 +115,7 @@ export class RecordDigest {
   }
 
   #add(record: PositionedRecord): void {
-    const isTailWhole = this.#tailChecksum === this.#checksum;
     this.#checksum = addRecord(this.#checksum, record);
-    if (record.value.length === 0) this.#tailChecksum = 0;
-    else this.#tailChecksum = isTailWhole ? this.#checksum : addRecord(this.#tailChecksum, record);
     this.#recordCount += 1;
   }
 }

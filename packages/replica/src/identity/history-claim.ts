@@ -16,13 +16,13 @@ export type HistoryClaim = {
   readonly isCommitted: boolean;
   /** The last committed entry that the member has on its disk. */
   readonly durableCommit: number;
-  /** The starts of the latest terms in its log. Absent from releases before cluster version 6. */
+  /** The starts of the latest terms in its log. */
   readonly lineage?: Lineage | undefined;
-  /** The revision of its state machine. Absent before cluster version 6, and while the state machine is restored. */
+  /** The revision of its state machine. Absent while the state machine is restored. */
   readonly revision?: number | undefined;
 };
 
-/** A message between members. Messages from earlier releases have neither field. */
+/** A message between members. */
 export type StampedMessage = Message & {
   /** The sender's claim when it made the message. */
   history?: HistoryClaim | undefined;
@@ -30,7 +30,7 @@ export type StampedMessage = Message & {
   receiverCommit?: number | undefined;
 };
 
-/** A request between members. A request from an earlier release has no claim. */
+/** A request between members. */
 export type StampedRequest = PeerRequest & { readonly history?: HistoryClaim | undefined };
 
 /** The claim of a member that knows only what its identity file says. */

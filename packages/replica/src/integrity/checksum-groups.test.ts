@@ -4,7 +4,7 @@ import { toMemberId } from '@quorate/raft';
 import type { SliceChecksum } from '../peers/peer-call.ts';
 import { groupByChecksum } from './checksum-groups.ts';
 
-const sound: SliceChecksum = { crc: 100, tailCrc: 7, records: 5 };
+const sound: SliceChecksum = { crc: 100, records: 5 };
 
 /** The groups of the members 1, 2 and so on, as in `12 3`. */
 function groupsOf(...checksums: readonly (SliceChecksum | null)[]): string {

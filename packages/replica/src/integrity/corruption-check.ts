@@ -138,7 +138,6 @@ export class CorruptionCheck implements Feature {
       const request = {
         type: 'digest',
         ...slice,
-        knowsTail: true,
         appliedIndex: counters?.appliedIndex,
       } as const;
       const answers = await Promise.all(peers.map((peer) => this.#ask(peer, request, call)));
@@ -223,14 +222,14 @@ export class CorruptionCheck implements Feature {
       digestInSlices(store, range, sliceMaxRecords, sliceMaxBytes),
       call,
     );
-    const { crc, tailCrc, records, compactedRevision } = digest;
+    const { crc, records, compactedRevision } = digest;
     const isLast =
       (records < sliceMaxRecords && digest.readBytes < sliceMaxBytes) || digest.nextPosition >= end;
     // The last slice reaches to the end, so that it includes records that only other members have.
     const lastPosition = isLast ? end - 1 : digest.nextPosition - 1;
     return {
       slice: { firstPosition, lastPosition, compactedRevision },
-      checksum: { crc, tailCrc, records },
+      checksum: { crc, records },
       isLast,
     };
   }
@@ -278,8 +277,8 @@ export class CorruptionCheck implements Feature {
     const lastPosition = Math.min(wanted, store.nextPosition - 1);
     const range = { firstPosition, lastPosition, throughRevision: Infinity };
     const digest = await digestRecords(this.#driver, range, Infinity, { ...call, signal: stopping });
-    const { crc, tailCrc, records } = digest;
-    return digest.compactedRevision === compactedRevision ? { crc, tailCrc, records } : null;
+    const { crc, records } = digest;
+    return digest.compactedRevision === compactedRevision ? { crc, records } : null;
   }
 
   /** Raises the alarm for members with wrong records. */

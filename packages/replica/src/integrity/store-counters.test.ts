@@ -9,7 +9,7 @@ function at(appliedIndex: number, revision: number, compactedRevision = 0) {
 }
 
 function finding(id: bigint, crc: number | null, counters?: Finding['counters']): Finding {
-  return { id: toMemberId(id), checksum: crc === null ? null : { crc, tailCrc: crc, records: 1 }, counters };
+  return { id: toMemberId(id), checksum: crc === null ? null : { crc, records: 1 }, counters };
 }
 
 test('a store falls short only if it has applied at least as much', () => {
@@ -21,7 +21,7 @@ test('a store falls short only if it has applied at least as much', () => {
   assert(!fallsShort(undefined, at(9, 5)));
 });
 
-test('members of earlier releases, and those that are behind or ahead, are grouped by their checksums', () => {
+test('members without counters, and those that are behind or ahead, are grouped by their checksums', () => {
   const others = [finding(2n, 7), finding(3n, 7, at(8, 4)), finding(4n, 7, at(10, 6)), finding(5n, null)];
   assert.deepEqual(groupFindings(finding(1n, 7, at(9, 5)), others), [[1n, 2n, 3n, 4n]]);
 });

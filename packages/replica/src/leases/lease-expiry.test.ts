@@ -12,7 +12,7 @@ import { UnappliedGrants } from './unapplied-grants.ts';
 const term = toTerm(1);
 
 /** The leases 7 and 8 have expired, unless `ageMs` is less, and the leader confirms that it leads before it ends them. */
-async function expiredLeases({ version = 2, refusals = 0, ageMs = 1_000 } = {}) {
+async function expiredLeases({ refusals = 0, ageMs = 1_000 } = {}) {
   const clock = new ManualClock();
   const store = Store.open(new MemoryEngine());
   const apply = (body: CommandBody): void => {
@@ -40,7 +40,6 @@ async function expiredLeases({ version = 2, refusals = 0, ageMs = 1_000 } = {}) 
   };
   const timekeeper = new LeaseTimekeeper(store);
   const expiry = new LeaseExpiry(driver, timekeeper, new UnappliedGrants(store));
-  if (version === 3) apply({ $case: 'raiseVersion', raiseVersion: { version } });
   for (const ID of [7n, 8n]) apply({ $case: 'leaseGrant', leaseGrant: { ID, TTL: 1 } });
   timekeeper.begin(term, clock.monotonicMs());
   expiry.tick(term);
@@ -69,26 +68,21 @@ test('a new lease is kept when an expired one with the same id is being ended', 
   assert.deepEqual(ended, [8n]);
 });
 
-test('leases end in one entry only if every member understands that', async () => {
-  for (const [version, expected] of [
-    [2, ['leaseRevoke', 'leaseRevoke']],
-    [3, ['expireLeases']],
-  ] as const) {
-    const { expiry, ended, kinds, confirm } = await expiredLeases({ version });
-    confirm();
-    await expiry.close();
-    assert.deepEqual([ended, kinds], [[7n, 8n], expected]);
-  }
+test('leases that expire together end in one entry', async () => {
+  const { expiry, ended, kinds, confirm } = await expiredLeases();
+  confirm();
+  await expiry.close();
+  assert.deepEqual([ended, kinds], [[7n, 8n], ['expireLeases']]);
 });
 
 test('an end that was refused is proposed again at the next tick', async () => {
   const { expiry, ended, confirm } = await expiredLeases({ refusals: 1 });
   confirm();
   await expiry.close();
-  assert.deepEqual(ended, [8n]);
+  assert.deepEqual(ended, []);
   expiry.tick(term);
   await expiry.close();
-  assert.deepEqual(ended, [8n, 7n]);
+  assert.deepEqual(ended.toSorted(), [7n, 8n]);
 });
 
 test('a checkpoint that was refused is proposed again at the next tick, unless its lease was renewed', async () => {

@@ -1,4 +1,4 @@
-import { type CommandBody, StoreError, thisMember, versionOfKind } from '@quorate/kv';
+import { type CommandBody, StoreError, thisMember } from '@quorate/kv';
 import type { Term } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { Clock } from '../ports.ts';
@@ -136,14 +136,11 @@ export class LeaseExpiry {
     }
     // Meanwhile this member may be deposed, or a lease may have ended, and a new lease may have its id.
     const present = expired.filter((lease) => this.#timekeeper.isPresent(lease));
-    // While a missing member blocks the raise to version 6, followers of 1.x still serve, and their leases must end.
-    const canBatch = this.#driver.store.versions.clusterVersion >= versionOfKind.expireLeases;
-    const size = canBatch ? entryMaxLeases : 1;
     const entries: Promise<void>[] = [];
     // Revocations that will probably fail their precondition must not hold up the others.
     for (const group of Map.groupBy(present, ({ id }) => this.#grants.mayReplace(id)).values()) {
-      for (let first = 0; first < group.length; first += size) {
-        entries.push(this.#endInOneEntry(term, group.slice(first, first + size)));
+      for (let first = 0; first < group.length; first += entryMaxLeases) {
+        entries.push(this.#endInOneEntry(term, group.slice(first, first + entryMaxLeases)));
       }
     }
     await allSucceeded(entries);

@@ -8,7 +8,7 @@ import type { MembershipChange, MembershipOutcome } from './membership-change.ts
  *
  * - `ping`: asks for the peer's time, its release, and the cluster version that it understands.
  * - `snapshot-open`: asks the peer to keep a snapshot of this entry or a later one. It may have to write one first.
- *   With `takesDraft` it offers the part that is written so far.
+ *   It then offers the part that is written so far.
  * - `snapshot-read`: reads a chunk of an opened snapshot. The response has exactly `maxBytes` bytes, unless the file
  *   ends before.
  * - `digest`: asks for the checksum of the records at these positions, if the store is compacted at this revision.
@@ -26,7 +26,7 @@ import type { MembershipChange, MembershipOutcome } from './membership-change.ts
  */
 export type PeerRequest =
   | { readonly type: 'ping' }
-  | { readonly type: 'snapshot-open'; readonly index: number; readonly takesDraft?: boolean }
+  | { readonly type: 'snapshot-open'; readonly index: number }
   | {
       readonly type: 'snapshot-read';
       readonly digest: string;
@@ -39,8 +39,6 @@ export type PeerRequest =
       readonly firstPosition: number;
       readonly lastPosition: number;
       readonly compactedRevision: number;
-      /** Always true. Without it, a member of 1.x may withhold its checksum. */
-      readonly knowsTail: boolean;
       /**
        * The caller had these records at this log index. A peer that has applied that index answers even if it has fewer
        * records.
@@ -70,8 +68,6 @@ export type Condition = {
 export type SliceChecksum = {
   readonly crc: number;
   readonly records: number;
-  /** Only a member of 1.x reads it. Without it, that member may take `crc` for the checksum of a tail. */
-  readonly tailCrc?: number | undefined;
 };
 
 /** The progress of a store. The other numbers follow from `appliedIndex` on every member, and never fall. */

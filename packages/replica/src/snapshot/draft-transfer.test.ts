@@ -65,8 +65,7 @@ async function halfFetched() {
   const offsets: number[] = [];
   const answer = async (_to: unknown, request: PeerRequest): Promise<PeerResponse> => {
     const { type } = request;
-    if (type === 'snapshot-open')
-      return { type, ...(await source.open(peer, request.index, request.takesDraft)) };
+    if (type === 'snapshot-open') return { type, ...(await source.open(peer, request.index)) };
     assert(type === 'snapshot-read');
     offsets.push(request.offset);
     return { type, bytes: await source.read(peer, request) };
@@ -136,14 +135,13 @@ test('a receiver gives up a draft that does not grow, and later goes on where it
   assert.ok(Math.min(...offsets) > 800);
 });
 
-test('a member that knows no drafts waits for the complete file, and reads it by its digest', async () => {
+test('a member that asks after a draft is complete reads the same file by its digest', async () => {
   const { clock, supply, source, received } = await halfFetched();
   const other = toMemberId(3n);
-  const opening = source.open(other, 7);
   supply.end('complete');
-  const { digest, sizeBytes } = await clock.settling(opening);
+  await received();
+  const { digest, sizeBytes } = await clock.settling(source.open(other, 7));
   assert.match(digest, /^[\da-f]{64}$/);
   assert.equal((await source.read(other, { digest, offset: 0, maxBytes: 10_000 })).length, sizeBytes);
   assert.equal(supply.attempts, 1);
-  await received();
 });

@@ -85,7 +85,7 @@ export class SnapshotReceiver {
     const drafts = new Set<number>();
     while (!signal.aborted && this.#demand.isNeeded(index)) {
       try {
-        const offer = await this.#ask(from, { type: 'snapshot-open', index, takesDraft: true }, signal);
+        const offer = await this.#ask(from, { type: 'snapshot-open', index }, signal);
         if (offer.draft !== undefined) drafts.add(offer.draft);
         await this.#pull(from, offer, progressTimeout, signal);
         return;
@@ -157,11 +157,7 @@ export class SnapshotReceiver {
     signal: AbortSignal,
   ): Promise<SnapshotOffer> {
     while (!progressTimeout.isOver) {
-      const offer = await this.#ask(
-        from,
-        { type: 'snapshot-open', index: known.index, takesDraft: true },
-        signal,
-      );
+      const offer = await this.#ask(from, { type: 'snapshot-open', index: known.index }, signal);
       if (offer.draft === undefined || offer.draft !== known.draft) break;
       if (offer.sizeBytes > known.sizeBytes || offer.digest !== '') return offer;
       await sleep(this.#driver.clock, this.#limits.retryMs / 4, signal);

@@ -162,17 +162,17 @@ async function compactedMeanwhile(firstIndex: number) {
 
 test('a draft that the log no longer continues is given up and leaves nothing, and the next one is offered', async () => {
   const { source, clock, snapshots, names } = await compactedMeanwhile(9);
-  await assert.rejects(clock.settling(source.open(peer, 4, true)), /compacted beyond the snapshot/);
+  await assert.rejects(clock.settling(source.open(peer, 4)), /compacted beyond the snapshot/);
   assert.ok(snapshots[0]!.chunks < 10 && snapshots[0]!.isClosed);
   assert.deepEqual(await names(), []);
   assert.equal(source.isIdle, true);
-  assert.equal((await clock.settling(source.open(peer, 4, true))).index, 20);
+  assert.equal((await clock.settling(source.open(peer, 4))).index, 20);
   await clock.settling(source.close());
 });
 
 test('a draft is offered if the log begins right after it', async () => {
   const { source, clock } = await compactedMeanwhile(8);
-  assert.equal((await clock.settling(source.open(peer, 4, true))).index, 7);
+  assert.equal((await clock.settling(source.open(peer, 4))).index, 7);
   await clock.settling(source.close());
 });
 

@@ -85,16 +85,14 @@ export class SnapshotSource implements DraftReader {
   }
 
   /**
-   * Offers a snapshot of entry `index` or a later one, and keeps it for this member. Without `takesDraft`, this may
-   * wait until a whole snapshot is written. Rejects with a PeerRefused `overloaded`, or with a StorageError.
+   * Offers a snapshot of entry `index` or a later one, and keeps it for this member. It may still be a draft.
+   * Rejects with a PeerRefused `overloaded`, or with a StorageError.
    */
-  async open(from: MemberId, index: number, takesDraft = false): Promise<SnapshotOffer> {
+  async open(from: MemberId, index: number): Promise<SnapshotOffer> {
     for (;;) {
       const served = this.#usable(from, index);
-      if (served !== undefined && (takesDraft || isComplete(served))) {
-        return this.#offer(from, served);
-      }
-      if (served === undefined) this.#checkRoom();
+      if (served !== undefined) return this.#offer(from, served);
+      this.#checkRoom();
       const opening = (this.#opening ??= this.#openFile(index).finally(() => {
         this.#opening = null;
         this.#awaitingDraft = [];

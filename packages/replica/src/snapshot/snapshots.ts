@@ -21,9 +21,9 @@ import { type Piece, SnapshotSource, type SnapshotSupply } from './snapshot-sour
  */
 export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, SnapshotDemand {
   readonly answers: PeerAnswers = {
-    'snapshot-open': async ({ index, takesDraft = false }, from) => ({
+    'snapshot-open': async ({ index }, from) => ({
       type: 'snapshot-open',
-      ...(await this.#open(from, index, takesDraft)),
+      ...(await this.#open(from, index)),
     }),
     'snapshot-read': async (piece, from) => ({
       type: 'snapshot-read',
@@ -79,10 +79,10 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
     }
   }
 
-  async #open(from: MemberId, index: number, takesDraft: boolean): Promise<SnapshotOffer> {
+  async #open(from: MemberId, index: number): Promise<SnapshotOffer> {
     this.#driver.corruptionGate.checkGiving();
     this.#offers.heard(from, this.#driver.clock.monotonicMs());
-    return this.#source.open(from, index, takesDraft);
+    return this.#source.open(from, index);
   }
 
   async #read(from: MemberId, piece: Piece): Promise<Uint8Array> {

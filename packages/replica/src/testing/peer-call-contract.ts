@@ -29,7 +29,13 @@ export type TransportsUnderTest = {
   readonly tearDown: () => Promise<void>;
 };
 
-export const pong: PeerResponse = { type: 'ping', wallMs: 1_000, version: '1.2.3' };
+export const pong: PeerResponse = {
+  type: 'ping',
+  wallMs: 1_000,
+  version: '1.2.3',
+  clusterVersionMax: 7,
+  holdsClusterVersion: false,
+};
 
 /** The contract tests for calls, which every `PeerTransport` must pass. */
 export function testPeerCalls(name: string, setUp: () => Promise<TransportsUnderTest>): void {

@@ -106,12 +106,6 @@ describe('a new cluster', () => {
     assert.equal(leader.status().lastIndex, before + 1);
   });
 
-  test('does not serve if an initial member is old', async () => {
-    await using all = await Releases.start({}, {}, { max: 5 });
-    await assert.rejects(all.startAt(1), { code: 'cannot-raise-version', message: /m3 runs .*upgrade it/ });
-    assert.deepEqual(all.versions, [1, 1, 1]);
-  });
-
   test('stays at version 6 if a member holds a later one back', async () => {
     await using all = await Releases.start({ max: 7 }, { max: 7 }, { max: 7, isHeld: true });
     for (const number of [1, 2, 3]) await all.startAt(number);
@@ -121,7 +115,7 @@ describe('a new cluster', () => {
   });
 
   test('stays at version 6 while an older process may take over a follower', async () => {
-    let older: string | null = '1.x in process 7';
+    let older: string | null = '2.0.0 in process 7';
     await using all = await Releases.start({ max: 7 }, { max: 7 }, { max: 7, olderSuccessor: () => older });
     for (const number of [1, 2, 3]) await all.startAt(number);
     await all.wait(3 * delayMs);
@@ -165,19 +159,6 @@ describe('a member that is about to serve old data', () => {
     assert.deepEqual(all.formats, [7, 7, 7]);
   });
 
-  test('has it raised by a leader of 1.x, which does so only on request', async () => {
-    const policy = { max: 6, isHeld: true };
-    await using all = await Releases.upgraded(policy, policy, policy);
-    const { memberId } = (await all.cluster.awaitLeader()).status();
-    const events = all.cluster.eventsOf(memberId);
-    const asked = events.asked.bind(events);
-    events.asked = async (from, request) =>
-      request.onlyIfNew === true ? { type: 'raise-version' } : asked(from, request);
-    const follower = (Number(memberId) % 3) + 1;
-    await all.startAt(follower);
-    assert.equal(all.member(follower).clusterVersion.current, 6);
-  });
-
   for (const remedy of ['starts', 'is removed']) {
     test(`names a missing member, and serves when that ${remedy}`, async () => {
       await using all = await Releases.upgraded({}, {}, {});
@@ -203,8 +184,9 @@ describe('a member that is about to serve old data', () => {
 });
 
 describe('a cluster with an old member', () => {
-  test('keeps newer commands out of the log, and takes the others', async () => {
+  test('keeps newer commands out of the log while that is cut off, and takes the others', async () => {
     await using all = await Releases.upgraded({}, {});
+    all.cluster.disconnect(toMemberId(3n));
     await all.wait(3 * delayMs);
     const leader = await all.cluster.awaitLeader();
     const before = leader.status().lastIndex;

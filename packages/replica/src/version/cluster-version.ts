@@ -71,7 +71,12 @@ export class ClusterVersion implements Feature {
     if (!this.#raiser.isDone) await this.#askLeader('request', call);
     await this.#driver.linearize(call, noKeys);
     if (this.#raiser.isDone || store.versions.formatVersion > before) return this.current;
-    throw this.#oldLeader();
+    const { leader } = this.#driver.core;
+    const name = leader === null ? 'the leader' : this.#driver.nameOf(leader);
+    throw new ReplicaError(
+      'cannot-raise-version',
+      `the cluster version stays: ${name} runs an earlier release, so upgrade it`,
+    );
   }
 
   /**
@@ -85,7 +90,6 @@ export class ClusterVersion implements Feature {
     if (!raiser.isBelowServed && !raiser.lacksHistoryId) return;
     try {
       await this.#askLeader('start', call);
-      if (raiser.isBelowServed) throw this.#oldLeader();
     } catch (error) {
       if (error instanceof ReplicaError && error.code === 'cannot-raise-version') this.#setObstacle(error);
       throw error;
@@ -152,35 +156,19 @@ export class ClusterVersion implements Feature {
     this.#driver.logger.warn({ standing: 'cluster version' }, obstacle);
   }
 
-  #oldLeader(): ReplicaError {
-    const { leader } = this.#driver.core;
-    const name = leader === null ? 'the leader' : this.#driver.nameOf(leader);
-    return new ReplicaError(
-      'cannot-raise-version',
-      `the cluster version stays: ${name} runs an earlier release, so upgrade it`,
-    );
-  }
-
   async #askLeader(reason: 'request' | 'start', call: Call): Promise<void> {
     const { core, memberId, options } = this.#driver;
     for (;;) {
       this.#driver.checkCall(call);
-      const { leader, term } = core;
+      const { leader } = core;
       try {
         if (leader === memberId) return await this.#raiser.raise(reason, call);
         if (leader !== null) {
           await this.#driver.callPeer(leader, { type: 'raise-version', onlyIfNew: reason === 'start' }, call);
-          if (reason === 'request' || !this.#raiser.isBelowServed) return;
-          await this.#driver.catchUp(call);
-          if (!this.#raiser.isBelowServed) return;
-          if (core.term !== term) continue;
-          // A leader of 1.x raises a held or used cluster only on request. It knows no version above 6.
-          await this.#driver.callPeer(leader, { type: 'raise-version', onlyIfNew: false }, call);
-          return await this.#driver.catchUp(call);
+          if (reason === 'start' && this.#raiser.isBelowServed) await this.#driver.catchUp(call);
+          return;
         }
       } catch (error) {
-        // A leader of an earlier release raises nothing.
-        if (error instanceof PeerCallError && error.refusal?.code === 'unsupported-request') return;
         const failure = error instanceof PeerCallError ? leaderFailure(error) : error;
         // A second raise does no harm.
         if (!(failure instanceof ReplicaError && retriedCodes.has(failure.code))) throw failure;

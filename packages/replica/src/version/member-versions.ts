@@ -8,7 +8,7 @@ import { PeerCallError, type ResponseTo } from '../peers/peer-call.ts';
 export type Announcement = {
   /** The number of its release, such as `0.2.0`. */
   readonly release: string;
-  /** The highest cluster version that it understands. 1 if its release announces none. */
+  /** The highest cluster version that it understands. */
   readonly versionMax: number;
   /** Whether it forbids the leader to raise the version by itself. */
   readonly isHolding: boolean;
@@ -35,7 +35,7 @@ export function pingAnswer({ clock, options, store }: Driver): Ping {
 
 /**
  * Asks every member that the log may still be sent to, learners too. Announcements are never cached, because a member
- * may have been downgraded to a release that would not retract its announcement. Waits for at most an election timeout.
+ * may have been downgraded since. Waits for at most an election timeout.
  * Rejects with a ReplicaError if this member stops.
  */
 export async function askMemberVersions(driver: Driver, call: Call): Promise<readonly MemberVersion[]> {

@@ -1,4 +1,4 @@
-import { firstRaisedVersion, Store } from '@quorate/kv';
+import { Store } from '@quorate/kv';
 import { type Configuration, productionRaftOptions, toMemberId } from '@quorate/raft';
 import {
   type BackupOptions,
@@ -42,6 +42,7 @@ import { preloadOptions } from './preload-options.ts';
 import { MeasuredEngine } from '../observability/metrics/measured-engine.ts';
 import { measuredFileSystem } from '../observability/metrics/measured-file-system.ts';
 import type { MemberRegistry } from '../observability/metrics/member-registry.ts';
+import { peerVersionMin } from '../network/peer/greeting.ts';
 import { NewMemberAnswers } from '../network/peer/new-member-answers.ts';
 import type { PeerLinks } from '../network/peer/peer-links.ts';
 import {
@@ -265,10 +266,7 @@ function connect(
       self: directory.identity.memberId,
       peerUrl: initialAdvertisePeerUrls[0] ?? '',
       isUnpublished: () => directory.identity.unpublished === true,
-      requiredVersion: () => {
-        const version = Math.max(store.versions.formatVersion, directory.formatVersion);
-        return version >= firstRaisedVersion ? version : 0;
-      },
+      requiredVersion: () => Math.max(store.versions.formatVersion, directory.formatVersion, peerVersionMin),
     },
     links,
     limits: { ...defaultTransportLimits, queueMaxBytes: budget.bytes.replication },

@@ -310,7 +310,7 @@ describe('a member without data', () => {
       peerUrl: '',
       asOf: toLogIndex(8),
       isUnpublished: () => false,
-      requiredVersion: () => 0,
+      requiredVersion: () => 7,
     };
     const greeter = connect(Number(new URL(port.url).port), '127.0.0.1');
     greeter.on('error', () => undefined);

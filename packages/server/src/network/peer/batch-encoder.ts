@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Message } from '@quorate/raft';
-import type { StampedMessage } from '@quorate/replica';
-import type { KnownClaim } from './claim-codec.ts';
+import type { HistoryClaim, StampedMessage } from '@quorate/replica';
 import { encodeHeader } from './frame.ts';
 import { encodeBatch } from './message-codec.ts';
 
@@ -16,7 +15,7 @@ export class BatchEncoder {
   readonly #payloadMaxBytes: number;
   #last: {
     readonly messages: readonly Message[];
-    readonly known: KnownClaim;
+    readonly known: HistoryClaim | undefined;
     readonly encoded: EncodedBatch;
   } | null = null;
 
@@ -24,7 +23,7 @@ export class BatchEncoder {
     this.#payloadMaxBytes = payloadMaxBytes;
   }
 
-  encode(messages: readonly Message[], known: KnownClaim = 'nothing'): EncodedBatch {
+  encode(messages: readonly Message[], known?: HistoryClaim): EncodedBatch {
     const last = this.#last;
     const isSame =
       last?.messages.length === messages.length &&

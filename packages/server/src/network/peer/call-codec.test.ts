@@ -16,11 +16,10 @@ const requests: readonly PeerRequest[] = [
     firstPosition: 1,
     lastPosition: 2,
     compactedRevision: 0,
-    knowsTail: true,
     appliedIndex: 0,
   },
   { type: 'ping' },
-  { type: 'digest', firstPosition: 1, lastPosition: 2 ** 40, compactedRevision: 7, knowsTail: true },
+  { type: 'digest', firstPosition: 1, lastPosition: 2 ** 40, compactedRevision: 7 },
   {
     type: 'change-membership',
     changes: [
@@ -36,7 +35,7 @@ const requests: readonly PeerRequest[] = [
   { type: 'renew-lease', id: -7n },
   { type: 'lease-remaining', id: 2n ** 63n - 1n },
   { type: 'lease-times', ids: [-7n, 2n ** 63n - 1n], soonest: 100 },
-  { type: 'snapshot-open', index: 2 ** 40, takesDraft: true },
+  { type: 'snapshot-open', index: 2 ** 40 },
   { type: 'snapshot-read', digest: '', draft: 0, offset: 0, maxBytes: 1 },
   { type: 'snapshot-read', digest: 'ab12', draft: undefined, offset: 2 ** 40, maxBytes: 4096 },
   { type: 'report', samples: 300 },
@@ -53,8 +52,7 @@ const answers: readonly PeerAnswer[] = [
       holdsClusterVersion: true,
     },
   },
-  { ok: true, response: { type: 'digest', digest: { crc: 0xffff_ffff, records: 1024, tailCrc: 0 } } },
-  { ok: true, response: { type: 'digest', digest: { crc: 1, records: 1, tailCrc: undefined } } },
+  { ok: true, response: { type: 'digest', digest: { crc: 0xffff_ffff, records: 1024 } } },
   { ok: true, response: { type: 'digest', digest: null } },
   {
     ok: true,

@@ -1,6 +1,7 @@
 import * as wire from '@quorate/protocol/peer';
 import { toMemberId } from '@quorate/raft';
 import {
+  type HistoryClaim,
   type MembershipChange,
   type PeerAnswer,
   type PeerRequest,
@@ -8,15 +9,15 @@ import {
   refuse,
   type StampedRequest,
 } from '@quorate/replica';
-import { changeOf, type KnownClaim, ReceivedClaims } from './claim-codec.ts';
+import { changeOf, ReceivedClaims } from './claim-codec.ts';
 import { decodePayload, MalformedFrame } from './frame.ts';
 import { checkedUrls, configurationFromWire, configurationToWire } from './message-codec.ts';
 
 /** A received call. `request` is null if this release does not know its type. */
 export type ReceivedCall = { readonly id: number; readonly request: StampedRequest | null };
 
-export function encodeCall(id: number, request: StampedRequest, known: KnownClaim = 'nothing'): Uint8Array {
-  const history = changeOf(request.history, known === 'nothing' ? undefined : known);
+export function encodeCall(id: number, request: StampedRequest, known?: HistoryClaim): Uint8Array {
+  const history = changeOf(request.history, known);
   return wire.Call.encode({ id, request: requestToWire(request), history }).finish();
 }
 
@@ -75,7 +76,7 @@ function requestToWire(request: PeerRequest): wire.Call['request'] {
     case 'snapshot-open':
       return {
         $case: 'snapshotOpen',
-        snapshotOpen: { index: request.index, takesDraft: request.takesDraft === true },
+        snapshotOpen: { index: request.index, takesDraft: true },
       };
     case 'snapshot-read': {
       const { digest, draft, offset, maxBytes } = request;
@@ -111,7 +112,7 @@ function requestFromWire(request: wire.Call['request']): PeerRequest | null {
     case 'report':
       return { type: 'report', samples: request.report.samples };
     case 'snapshotOpen':
-      return { type: 'snapshot-open', ...request.snapshotOpen };
+      return { type: 'snapshot-open', index: request.snapshotOpen.index };
     case 'snapshotRead':
       return { type: 'snapshot-read', ...request.snapshotRead };
     case undefined:
@@ -175,11 +176,8 @@ function answerFromWire(response: wire.Answer['response']): PeerAnswer {
   switch (response?.$case) {
     case 'refusal':
       return { ok: false, refusal: response.refusal };
-    case 'ping': {
-      const { wallMs, version, clusterVersionMax } = response.ping;
-      const ping = clusterVersionMax === undefined ? { wallMs, version } : response.ping;
-      return { ok: true, response: { type: 'ping', ...ping } };
-    }
+    case 'ping':
+      return { ok: true, response: { type: 'ping', ...response.ping } };
     case 'digest': {
       const { digest = null, counters } = response.digest;
       return {

@@ -21,7 +21,7 @@ const sentIn = (batch: Uint8Array) =>
 
 test('a connection carries only the changes of the claim, and every message and call arrives with the whole', () => {
   const received = new ReceivedClaims();
-  const batch = encodeBatch(messages, null);
+  const batch = encodeBatch(messages);
   assert.deepEqual(sentIn(batch), ['all', 'none', 'part', 'part', 'all', 'none']);
   assert.deepEqual(
     decodeBatch(batch, 1n, 2n, received).map(({ history }) => history),
@@ -30,10 +30,6 @@ test('a connection carries only the changes of the claim, and every message and 
   const call = encodeCall(1, { type: 'ping', history: reelected }, reelected);
   assert.equal(wire.Call.decode(call).history, undefined);
   assert.deepEqual(decodeCall(call, received).request.history, reelected);
-});
-
-test('a member of an earlier release gets the claim in every message', () => {
-  assert.deepEqual(new Set(sentIn(encodeBatch(messages, 'nothing'))), new Set(['all']));
 });
 
 test('a greeting has room for the longest lineage', () => {

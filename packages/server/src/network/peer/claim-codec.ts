@@ -6,16 +6,10 @@ import type { HistoryClaim } from '@quorate/replica';
  * the last one sent. Both sides of a new connection begin without a claim.
  */
 
-/**
- * The last claim that was sent on a connection, or null before the first. `nothing` if the receiver's release does not
- * remember claims, and so needs the whole claim in every message.
- */
-export type KnownClaim = HistoryClaim | null | 'nothing';
-
 /** The part of `claim` that must be sent to a receiver that already has `last`. Undefined if there is none. */
 export function changeOf(
   claim: HistoryClaim | undefined,
-  last: HistoryClaim | null | undefined,
+  last: HistoryClaim | undefined,
 ): HistoryClaim | undefined {
   if (claim === last) return undefined;
   return claim !== undefined && claim.lineage === last?.lineage ? { ...claim, lineage: undefined } : claim;
@@ -25,7 +19,7 @@ export function changeOf(
 export class ReceivedClaims {
   #last: HistoryClaim | undefined;
 
-  /** Applies `change` to the last claim, and returns the result. Undefined if the sender's release sends no claims. */
+  /** Applies `change` to the last claim, and returns the result. Undefined before the first claim. */
   complete(change: HistoryClaim | undefined): HistoryClaim | undefined {
     if (change === undefined) return this.#last;
     const lineage = change.lineage ?? this.#last?.lineage;

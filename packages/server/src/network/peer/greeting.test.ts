@@ -11,18 +11,31 @@ function member(self: typeof n1, requiredVersion: number) {
   return { ...common, self, requiredVersion: () => requiredVersion };
 }
 
-const hello = encodeHello(member(n2, 0), n1, 5n);
-const oldHello = wire.Hello.encode({ ...wire.Hello.decode(hello), clusterVersionMax: undefined }).finish();
+const hello = encodeHello(member(n2, 7), n1, 5n);
+const bothWays =
+  'it runs a release before 2.0.0, which cannot run beside this one; upgrade all members to 2.0.0 first, or stop all members and upgrade them together';
+/** What 0.1.0, 0.4.0 and 1.1.0 announce. */
+const oldVersions = [undefined, 5, 6];
 
-test('a caller that announces no version is a peer until the cluster version is raised', () => {
-  assert.equal(checkHello(oldHello, member(n1, 0), () => true).accepted, true);
-  assert.equal(checkHello(hello, member(n1, 3), () => true).accepted, true);
+test('a caller is refused if it runs a release before 2.0.0', () => {
+  const announcing = (clusterVersionMax?: number) =>
+    wire.Hello.encode({ ...wire.Hello.decode(hello), clusterVersionMax }).finish();
+  assert.equal(checkHello(announcing(7), member(n1, 7), () => true).accepted, true);
+  for (const version of oldVersions) {
+    assert.deepEqual(
+      checkHello(announcing(version), member(n1, 7), () => true),
+      { accepted: false, refusal: 'too-old', explanation: bothWays },
+    );
+  }
+});
+
+test('a caller is refused if it does not understand the cluster version', () => {
   assert.deepEqual(
-    checkHello(oldHello, member(n1, 3), () => true),
+    checkHello(hello, member(n1, 8), () => true),
     {
       accepted: false,
       refusal: 'too-old',
-      explanation: 'its release is too old for this cluster, which has version 3; upgrade it',
+      explanation: 'its release is too old for this cluster, which has version 8; upgrade it',
     },
   );
 });
@@ -34,14 +47,23 @@ test('a member that is too old learns the version, in the field that its release
     protocolVersion: 8,
   });
   assert.equal(
-    checkHelloReply(reply, member(n2, 0), n1)?.message,
+    checkHelloReply(reply, member(n2, 7), n1)?.message,
     'its cluster has version 8, and this release understands up to 7; upgrade this member',
   );
 });
 
-test('nothing is sent to a peer that accepts the call, but is too old', () => {
-  const reply = wire.HelloReply.decode(encodeHelloReply(member(n1, 0), null, false));
-  const oldReply = wire.HelloReply.encode({ ...reply, clusterVersionMax: undefined }).finish();
-  assert.equal(checkHelloReply(oldReply, member(n2, 0), n1), null);
-  assert.match(checkHelloReply(oldReply, member(n2, 3), n1)?.message ?? '', /too old for this cluster/);
+test('nothing is sent to a peer that is too old, whatever it replies', () => {
+  const accepted = encodeHelloReply(member(n1, 7), null, false);
+  assert.equal(checkHelloReply(accepted, member(n2, 7), n1), null);
+  assert.match(checkHelloReply(accepted, member(n2, 8), n1)?.message ?? '', /too old for this cluster/);
+  for (const refusal of [null, 'unconfirmed', 'unknown-sender'] as const) {
+    const reply = wire.HelloReply.decode(encodeHelloReply(member(n1, 7), refusal, false));
+    for (const clusterVersionMax of oldVersions) {
+      const oldReply = wire.HelloReply.encode({ ...reply, clusterVersionMax }).finish();
+      assert.deepEqual(checkHelloReply(oldReply, member(n2, 7), n1), {
+        message: bothWays,
+        reason: { kind: 'incompatible' },
+      });
+    }
+  }
 });

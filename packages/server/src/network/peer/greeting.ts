@@ -10,6 +10,12 @@ import { decodePayload } from './frame.ts';
 /** The version of the peer protocol. Both sides must have the same one. */
 export const peerProtocolVersion = 1;
 
+/**
+ * The lowest cluster version that a peer must understand, whatever version its cluster has. Release 2.0.0 announces it in
+ * every handshake, also while it holds a raise back. Earlier releases announce less or nothing.
+ */
+export const peerVersionMin = 7;
+
 /** What a member says about itself when a connection opens. */
 export type MemberIntroduction = {
   readonly clusterId: bigint;
@@ -24,7 +30,7 @@ export type MemberIntroduction = {
    * may have become false since the Hello.
    */
   readonly isUnpublished: () => boolean;
-  /** The cluster version that a peer must understand. 0 if the cluster version was never raised. */
+  /** The cluster version that a peer must understand. At least `peerVersionMin`. */
   readonly requiredVersion: () => number;
   /** Default: timelines are not compared. */
   readonly history?: Pick<TimelineHandshake, 'claim' | 'summary'> | undefined;
@@ -102,9 +108,8 @@ export function checkHello(
     const explanation = advice`it belongs to cluster ${hello.clusterId.toString(16)}, this member to ${own.clusterId.toString(16)}; compare ${setting('initial-cluster')} and ${setting('initial-cluster-token')} of both`;
     return { accepted: false, refusal: 'wrong-cluster', explanation };
   }
-  if ((hello.clusterVersionMax ?? 0) < own.requiredVersion()) {
-    return { accepted: false, refusal: 'too-old', explanation: explainOldPeer(own.requiredVersion()) };
-  }
+  const tooOld = explainOldPeer(hello, own);
+  if (tooOld !== null) return { accepted: false, refusal: 'too-old', explanation: tooOld };
   // The members of another timeline may have other ids, so check the timeline before the member ids.
   if (hello.history && own.history && areOfOtherTimelines(own.history.claim(), hello.history)) {
     return { accepted: false, refusal: 'other-history', explanation: explainOtherTimeline };
@@ -172,9 +177,12 @@ export function checkHelloReply(
   expected: MemberId,
 ): HelloRefusal | null {
   const reply = decodePayload('hello-reply', payload, (bytes) => wire.HelloReply.decode(bytes));
+  const isOfCluster = reply.clusterId === own.clusterId;
+  // An old peer's status would mislead: it cannot confirm the greeting, because this member refuses its inquiry.
+  const tooOld = isOfCluster ? explainOldPeer(reply, own) : null;
+  if (tooOld !== null) return { message: tooOld, reason: { kind: 'incompatible' } };
   // This member may have learned its history id since it sent the Hello. The reply then lacks the peer's summary, and
   // the next attempt gets it.
-  const isOfCluster = reply.clusterId === own.clusterId;
   if (
     isOfCluster &&
     reply.history &&
@@ -202,23 +210,11 @@ export function checkHelloReply(
   return { message, reason: { kind: 'unknown-member', asOf: toLogIndex(reply.configurationIndex) } };
 }
 
-/**
- * Whether the sender of this valid reply remembers the last claim on a connection. Every release that sends a lineage
- * does.
- */
-export function remembersClaims(reply: Uint8Array): boolean {
-  return wire.HelloReply.decode(reply).history?.lineage !== undefined;
-}
-
 function explainReply(reply: wire.HelloReply, own: MemberIntroduction, expected: MemberId): Wording | null {
   const { requiredVersion = 0 } = reply;
   switch (reply.status) {
     case wire.HelloReply_Status.OK:
-      if (reply.memberId === expected && reply.clusterId === own.clusterId) {
-        return (reply.clusterVersionMax ?? 0) < own.requiredVersion()
-          ? explainOldPeer(own.requiredVersion())
-          : null;
-      }
+      if (reply.memberId === expected && reply.clusterId === own.clusterId) return null;
       return `it answered as member ${reply.memberId.toString(16)} of cluster ${reply.clusterId.toString(16)}, which is another member than expected`;
     case wire.HelloReply_Status.WRONG_CLUSTER:
       return advice`it belongs to another cluster (${reply.clusterId.toString(16)}, this one is ${own.clusterId.toString(16)}); compare ${setting('initial-cluster')} and ${setting('initial-cluster-token')} of both members`;
@@ -244,8 +240,17 @@ function explainReply(reply: wire.HelloReply, own: MemberIntroduction, expected:
 
 const explainOtherTimeline = `it ${peerProblemPhrases.otherTimeline}`;
 
-function explainOldPeer(requiredVersion: number): string {
-  return `its release is too old for this cluster, which has version ${requiredVersion}; upgrade it`;
+/** Null if the peer's release is new enough. */
+function explainOldPeer(
+  { clusterVersionMax: announced = 0 }: wire.Hello | wire.HelloReply,
+  own: MemberIntroduction,
+): string | null {
+  if (announced < peerVersionMin)
+    return 'it runs a release before 2.0.0, which cannot run beside this one; upgrade all members to 2.0.0 first, or stop all members and upgrade them together';
+  const required = own.requiredVersion();
+  return announced < required
+    ? `its release is too old for this cluster, which has version ${required}; upgrade it`
+    : null;
 }
 
 export function explainOldSelf(requiredVersion: number): string {

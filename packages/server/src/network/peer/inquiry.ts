@@ -23,7 +23,7 @@ export type ClusterDescription = Description &
     readonly memberId: MemberId;
     /**
      * Whether the replying member has sent the greeting that the inquiry asks about. Null if the inquiry had no such
-     * question, or if the member's release does not support greetings.
+     * question.
      */
     readonly isOwnGreeting: boolean | null;
   };

@@ -10,20 +10,20 @@ import {
   toMemberId,
   toTerm,
 } from '@quorate/raft';
-import type { StampedMessage } from '@quorate/replica';
+import type { HistoryClaim, StampedMessage } from '@quorate/replica';
 import { MalformedValue } from '../../configuration/configuration-error.ts';
 import { parseUrl } from '../../configuration/network-address.ts';
-import { changeOf, type KnownClaim, ReceivedClaims } from './claim-codec.ts';
+import { changeOf, ReceivedClaims } from './claim-codec.ts';
 import { decodePayload, MalformedFrame } from './frame.ts';
 
 /**
  * Encodes messages from one member to another. The connection's Hello has named both members. `known` is the claim that
- * the receiver has already, or `nothing` if the receiver needs a claim in every message.
+ * the receiver has already.
  */
-export function encodeBatch(messages: readonly StampedMessage[], known: KnownClaim = 'nothing'): Uint8Array {
+export function encodeBatch(messages: readonly StampedMessage[], known?: HistoryClaim): Uint8Array {
   const encoded = messages.map((message, at): wire.Message => {
     const { term, history, receiverCommit } = message;
-    const last = known === 'nothing' ? undefined : at === 0 ? known : messages[at - 1]?.history;
+    const last = at === 0 ? known : messages[at - 1]?.history;
     return { term, body: bodyToWire(message), history: changeOf(history, last), receiverCommit };
   });
   return wire.Batch.encode({ messages: encoded }).finish();

@@ -2,8 +2,8 @@ import type { Socket } from 'node:net';
 import { type LogIndex, type MemberId, noIndex, toMemberId } from '@quorate/raft';
 import type { Clock } from '@quorate/replica';
 import { FramedSocket } from './framed-socket.ts';
-import { claimsOfHello, newGreeting } from './greeting.ts';
-import { encodeDescription } from './inquiry.ts';
+import { claimsOfHello, newGreeting, peerVersionMin } from './greeting.ts';
+import { decodeInquiry, encodeDescription, encodeTooOld } from './inquiry.ts';
 import type { PeerLinks } from './peer-links.ts';
 import { defaultTransportLimits } from './transport-limits.ts';
 
@@ -70,7 +70,9 @@ export class NewMemberAnswers implements Disposable {
           connection.close();
           return;
         }
-        connection.write('inquiry-reply', this.#reply);
+        // An old member then neither admits this process, nor bootstraps a cluster with it.
+        const isTooOld = decodeInquiry(payload).versionMax < peerVersionMin;
+        connection.write('inquiry-reply', isTooOld ? encodeTooOld(peerVersionMin) : this.#reply);
         connection.closeAfterWriting();
       },
       drained: () => undefined,

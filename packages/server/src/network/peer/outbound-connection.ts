@@ -1,9 +1,15 @@
 import type { Socket } from 'node:net';
 import type { MemberId } from '@quorate/raft';
-import type { Clock, PeerAnswer, StampedMessage, StampedRequest, Timer } from '@quorate/replica';
+import type {
+  Clock,
+  HistoryClaim,
+  PeerAnswer,
+  StampedMessage,
+  StampedRequest,
+  Timer,
+} from '@quorate/replica';
 import type { BatchEncoder } from './batch-encoder.ts';
 import { decodeAnswer, encodeCall } from './call-codec.ts';
-import type { KnownClaim } from './claim-codec.ts';
 import { FramedSocket, type EndReason } from './framed-socket.ts';
 import type { Frame } from './frame.ts';
 import {
@@ -11,7 +17,6 @@ import {
   type MemberIntroduction,
   checkHelloReply,
   newGreeting,
-  remembersClaims,
   type HelloRefusal,
 } from './greeting.ts';
 import { whenConnected } from './peer-links.ts';
@@ -46,7 +51,8 @@ export class OutboundConnection {
   readonly #options: OutboundConnectionOptions;
   readonly #socket: FramedSocket;
   #greetingTimer: Timer | null;
-  #known: KnownClaim = 'nothing';
+  /** The last claim that was sent. */
+  #known: HistoryClaim | undefined;
 
   static dial(options: OutboundConnectionOptions): OutboundConnection {
     const socket = options.dial();
@@ -82,7 +88,7 @@ export class OutboundConnection {
 
   writeBatch(messages: readonly StampedMessage[], encoder: BatchEncoder): void {
     const { header, payload } = encoder.encode(messages, this.#known);
-    if (this.#known !== 'nothing') this.#known = messages.at(-1)?.history ?? null;
+    this.#known = messages.at(-1)?.history;
     this.#socket.writeFrame(header, payload);
   }
 
@@ -90,7 +96,7 @@ export class OutboundConnection {
   writeCall(id: number, request: StampedRequest): boolean {
     const payload = encodeCall(id, request, this.#known);
     if (payload.length > this.#options.limits.callMaxBytes) return false;
-    if (this.#known !== 'nothing') this.#known = request.history ?? null;
+    this.#known = request.history;
     this.#socket.write('call', payload);
     return true;
   }
@@ -121,7 +127,6 @@ export class OutboundConnection {
       this.#end({ kind: 'refused', ...refusal });
       return;
     }
-    if (remembersClaims(payload)) this.#known = null;
     greetingTimer.cancel();
     this.#greetingTimer = null;
     this.#socket.acceptPayloads(this.#options.limits.answerMaxBytes);

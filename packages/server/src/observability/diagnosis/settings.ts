@@ -145,7 +145,7 @@ function backupSettings(configuration: ServerConfiguration): Setting[] {
     shared('backupInterval', configuration.backupInterval),
     shared('backupKeep', configuration.backupKeep),
   ];
-  // Members of 1.x report the default interval as not set, and must not differ during a rolling upgrade.
+  // Members of 2.0.0 report the default interval as not set, and must not differ during a rolling upgrade.
   const interval = shared('backupUploadInterval', backup?.uploadIntervalMs);
   return [
     ...passedOn.map((setting) => ({ ...setting, effect: '' })),

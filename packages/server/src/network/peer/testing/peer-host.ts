@@ -12,6 +12,7 @@ import {
 import type { TlsAcceptor } from '../../listen/tls-acceptor.ts';
 import { SystemClock } from '../../../platform/system-clock.ts';
 import { SystemRandom } from '../../../platform/system-random.ts';
+import { peerVersionMin } from '../greeting.ts';
 import { type PeerLinks, PlainLinks } from '../peer-links.ts';
 import { memberNames, TcpPeerTransport } from '../tcp-peer-transport.ts';
 import { defaultTransportLimits, type TransportLimits } from '../transport-limits.ts';
@@ -51,7 +52,7 @@ export class PeerHost implements PeerEvents {
   readonly knownBeforeBy: MemberId[] = [];
   /** Whether no peer can know yet that it runs. */
   isUnpublished = false;
-  requiredVersion = 0;
+  requiredVersion: number = peerVersionMin;
   /** The peers that sent requests, in order. */
   readonly asking: MemberId[] = [];
   /** The response to requests of peers. */

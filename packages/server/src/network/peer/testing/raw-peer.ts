@@ -2,7 +2,13 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { type MemberId, type Message, noIndex } from '@quorate/raft';
 import { encodeFrame, type Frame, FrameReader, payloadMaxBytes } from '../frame.ts';
-import { encodeHello, encodeHelloReply, type MemberIntroduction, newGreeting } from '../greeting.ts';
+import {
+  encodeHello,
+  encodeHelloReply,
+  type MemberIntroduction,
+  newGreeting,
+  peerVersionMin,
+} from '../greeting.ts';
 import { encodeDescription } from '../inquiry.ts';
 import { decodeBatch } from '../message-codec.ts';
 import { clusterId } from './peer-host.ts';
@@ -66,7 +72,7 @@ function introduce(self: MemberId): MemberIntroduction {
     peerUrl: '',
     asOf: noIndex,
     isUnpublished: () => false,
-    requiredVersion: () => 0,
+    requiredVersion: () => peerVersionMin,
   };
 }
 

@@ -34,16 +34,18 @@ export type Hello = {
   to: bigint;
   /** The log index of the last configuration that the caller knows to be committed. */
   configurationIndex: number;
-  /** The caller's peer URL, for a member of an earlier release that does not know the caller yet. */
+  /** The caller's peer URL, for a process without data, which does not know the caller yet. */
   peerUrl: string;
   /**
    * A random number for this connection. The receiver asks the member `from`, at its known address, whether it has sent
-   * this greeting. Absent in earlier releases.
+   * this greeting.
    */
   greeting?: bigint | undefined;
-  /** The highest cluster version that the caller understands. Absent in releases that announce none. */
+  /**
+   * The highest cluster version that the caller understands. A caller that announces less than 7, or nothing, runs a
+   * release before 2.0.0, and is refused.
+   */
   clusterVersionMax?: number | undefined;
-  /** Absent in earlier releases. */
   history?: HistoryClaim | undefined;
 };
 
@@ -126,9 +128,9 @@ export type HistoryClaim = {
   isCommitted: boolean;
   /** The last committed entry that the member has on its disk. */
   durableCommit: number;
-  /** Absent in releases before cluster version 6. In a Message or a Call, it is also absent if it equals the last one on this connection. */
+  /** In a Message or a Call, it is absent if it equals the last one on this connection. */
   lineage?: Lineage | undefined;
-  /** The revision of its state machine. Absent in releases before cluster version 6. */
+  /** The revision of its state machine. Absent while that is restored. */
   revision?: number | undefined;
 };
 
@@ -192,7 +194,7 @@ export const HelloReply_Status = {
   WRONG_CLUSTER: 2,
   WRONG_MEMBER: 3,
   /**
-   * The protocols differ, or the caller is too old for the cluster. Then `protocol_version` is the cluster version,
+   * The protocols differ, or the caller is too old for the cluster. Then `protocol_version` is the required version,
    * because releases that announce none print only that.
    */
   UNSUPPORTED_VERSION: 4,
@@ -236,11 +238,11 @@ export type HelloReply = {
   callerHasRun: boolean;
   /** As in the Hello. */
   clusterVersionMax?: number | undefined;
-  /** The cluster version that a member must understand. Absent or 0 if it was never raised. */
+  /** The cluster version that a member must understand. */
   requiredVersion?: number | undefined;
   /** With OTHER_HISTORY: a sentence for people about the answering member's data. Absent while it reads its log. */
   dataSummary?: string | undefined;
-  /** Absent in earlier releases. */
+  /** Absent if the caller is too old, or its certificate is foreign. */
   history?: HistoryClaim | undefined;
 };
 
@@ -329,7 +331,6 @@ export type Inquiry = {
   greeting?: bigint | undefined;
   /** As in the Hello. */
   clusterVersionMax?: number | undefined;
-  /** Earlier releases ignore it. */
   application?: Application | undefined;
 };
 
@@ -443,7 +444,7 @@ export const Application: MessageCodec<Application> = {
 };
 
 export type InquiryReply = {
-  /** The cluster version instead, if the asking member is too old for it: see HelloReply. */
+  /** The required version instead, if the asking member is too old for it: see HelloReply. */
   protocolVersion: number;
   clusterId: bigint;
   memberId: bigint;
@@ -452,21 +453,21 @@ export type InquiryReply = {
   configuration: Configuration | undefined;
   /** The members of the configuration that have run, as far as the answering member knows. */
   started: bigint[];
-  /** Whether the answering member has sent the greeting. Absent without such a question, and in earlier releases. */
+  /** Whether the answering member has sent the greeting. Absent without such a question. */
   ownGreeting?: boolean | undefined;
   /**
    * Whether a cluster may know more than this reply says, because the answering member has not read all of its log yet,
    * or has none.
    */
   incomplete: boolean;
-  /** The cluster version, if the asking member is too old for it. The reply says nothing else then. */
+  /** The cluster version that a member must understand, if the asking one does not. The reply says nothing else then. */
   requiredVersion?: number | undefined;
   /** After an application: the id of the new member, or why none is known to have been added. */
   admittedAs?: bigint | undefined;
   refusal?: string | undefined;
   /** Present if the cluster was restored or recovered. */
   restored?: Restoration | undefined;
-  /** Absent in earlier releases, and while the process has no data. */
+  /** Absent while the process has no data. */
   history?: HistoryClaim | undefined;
   /** A hash of the cluster's initial-cluster-token. Absent if the answering member does not know it. */
   tokenHash?: bigint | undefined;
@@ -1258,7 +1259,7 @@ export const TransferLeadershipResponse: MessageCodec<TransferLeadershipResponse
 export type RaiseVersionRequest = {
   /**
    * The sender is about to serve. The leader raises a version below 6 to 6, and that of a new cluster to the highest
-   * unless a member holds it back. A leader of 1.x does only the latter, and never refuses.
+   * unless a member holds it back.
    */
   onlyIfNew: boolean;
 };
@@ -1454,8 +1455,6 @@ export type DigestRequest = {
   firstPosition: number;
   lastPosition: number;
   compactedRevision: number;
-  /** Always true. Without it, a member of 1.x gives no answer if the two checksums differ. */
-  knowsTail: boolean;
   /** The caller had these records at this log index. A member that has applied it answers even if it has fewer. */
   appliedIndex?: number | undefined;
 };
@@ -1465,14 +1464,13 @@ export const DigestRequest: MessageCodec<DigestRequest> = {
     if (message.firstPosition !== 0) writer.uint32(8).uint64(message.firstPosition);
     if (message.lastPosition !== 0) writer.uint32(16).uint64(message.lastPosition);
     if (message.compactedRevision !== 0) writer.uint32(24).uint64(message.compactedRevision);
-    if (message.knowsTail) writer.uint32(32).bool(message.knowsTail);
     if (message.appliedIndex !== undefined) writer.uint32(40).uint64(message.appliedIndex);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: DigestRequest = { firstPosition: 0, lastPosition: 0, compactedRevision: 0, knowsTail: false, appliedIndex: undefined };
+    const message: DigestRequest = { firstPosition: 0, lastPosition: 0, compactedRevision: 0, appliedIndex: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -1484,9 +1482,6 @@ export const DigestRequest: MessageCodec<DigestRequest> = {
           break;
         case 24:
           message.compactedRevision = reader.uint64Number();
-          break;
-        case 32:
-          message.knowsTail = reader.bool();
           break;
         case 40:
           message.appliedIndex = reader.uint64Number();
@@ -1503,7 +1498,6 @@ export const DigestRequest: MessageCodec<DigestRequest> = {
       firstPosition: base.firstPosition ?? 0,
       lastPosition: base.lastPosition ?? 0,
       compactedRevision: base.compactedRevision ?? 0,
-      knowsTail: base.knowsTail ?? false,
       appliedIndex: base.appliedIndex ?? undefined,
     };
   },
@@ -1512,21 +1506,18 @@ export const DigestRequest: MessageCodec<DigestRequest> = {
 export type DigestResponse_Digest = {
   crc: number;
   records: number;
-  /** The checksum of the records after the last empty value. If it is absent, `crc` may be either of the two. */
-  tailCrc?: number | undefined;
 };
 
 export const DigestResponse_Digest: MessageCodec<DigestResponse_Digest> = {
   encode(message, writer = new BinaryWriter()) {
     if (message.crc !== 0) writer.uint32(8).uint32(message.crc);
     if (message.records !== 0) writer.uint32(16).uint64(message.records);
-    if (message.tailCrc !== undefined) writer.uint32(24).uint32(message.tailCrc);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: DigestResponse_Digest = { crc: 0, records: 0, tailCrc: undefined };
+    const message: DigestResponse_Digest = { crc: 0, records: 0 };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -1535,9 +1526,6 @@ export const DigestResponse_Digest: MessageCodec<DigestResponse_Digest> = {
           break;
         case 16:
           message.records = reader.uint64Number();
-          break;
-        case 24:
-          message.tailCrc = reader.uint32();
           break;
         default:
           reader.skip(tag);
@@ -1550,7 +1538,6 @@ export const DigestResponse_Digest: MessageCodec<DigestResponse_Digest> = {
     return {
       crc: base.crc ?? 0,
       records: base.records ?? 0,
-      tailCrc: base.tailCrc ?? undefined,
     };
   },
 };
@@ -2042,7 +2029,7 @@ export const ReportRequest: MessageCodec<ReportRequest> = {
 export type SnapshotOpenRequest = {
   /** The snapshot must include this entry. */
   index: number;
-  /** Whether the caller can fetch a file that is still being written. */
+  /** Always true: the caller can fetch a file that is still being written. Without it, a member of 2.0.0 waits for the whole file. */
   takesDraft: boolean;
 };
 
@@ -2283,10 +2270,7 @@ export type Message = {
     | { $case: 'forwardedReadResponse'; forwardedReadResponse: ForwardedReadResponse }
     | { $case: 'forwardedReadRefused'; forwardedReadRefused: ForwardedReadRefused }
     | undefined;
-  /**
-   * The sender's claim when it made the message. Absent in earlier releases. A receiver that understands cluster version 6 gets
-   * it only if it differs from the last one on this connection.
-   */
+  /** The sender's claim when it made the message. Absent if it equals the last one on this connection. */
   history?: HistoryClaim | undefined;
   /** The last committed entry that the sender knows the receiver to have had on its disk. Absent where the message implies it. */
   receiverCommit?: number | undefined;
