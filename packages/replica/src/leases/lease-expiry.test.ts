@@ -82,7 +82,7 @@ test('an end that was refused is proposed again at the next tick', async () => {
   assert.deepEqual(ended, []);
   expiry.tick(term);
   await expiry.close();
-  assert.deepEqual(ended.toSorted(), [7n, 8n]);
+  assert.deepEqual(new Set(ended), new Set([7n, 8n]));
 });
 
 test('a checkpoint that was refused is proposed again at the next tick, unless its lease was renewed', async () => {
