@@ -18,7 +18,6 @@ import { isCheckable } from './password-hash.ts';
 import { ApiError } from '../errors/api-error.ts';
 import { AuthenticationError } from '../errors/authentication-error.ts';
 import { unary, type MemberParts, type Method } from '../method.ts';
-import type { Pipeline } from '../pipeline/pipeline.ts';
 import { administers, anybody, user } from '../rules.ts';
 import type { CallContext } from '../calls/call-context.ts';
 import { tryToCatchUp } from '../catch-up.ts';
@@ -26,7 +25,10 @@ import { authFailure } from '../errors/error-table.ts';
 import { execute } from '../execute.ts';
 import { currentHeader, type Member } from '../member.ts';
 
-type AuthParts = MemberParts & { readonly authentication: Authentication; readonly pipeline: Pipeline };
+type AuthParts = MemberParts & {
+  readonly authentication: Authentication;
+  readonly pipeline: { readonly access: { needsLogin(connection: CallContext['connection']): boolean } };
+};
 type Change = NonNullable<AuthChange['change']>;
 
 const tokenKeyBytes = 32;
