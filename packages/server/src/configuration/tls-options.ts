@@ -1,19 +1,10 @@
-import { hasSecretText, MalformedValue } from '@quorate/text';
 import { commonNameList, hostNameList } from './allow-list.ts';
 import { cipherSuiteList } from './cipher-suites.ts';
 import { derivedOption, option } from './option.ts';
-import { choice, text, textual, trueOrFalse, wholeNumber } from './value-type.ts';
+import { choice, text, trueOrFalse, wholeNumber } from './value-type.ts';
 
 const none = 'none';
 const reloaded = 'The file is reloaded when it changes.';
-
-const secretPath = textual({
-  ...text('FILE'),
-  parseText: (value) => {
-    if (hasSecretText(value)) throw new MalformedValue('is the secret itself; give the path of its file');
-    return text('FILE').parseText(value);
-  },
-});
 
 /**
  * The TLS options. They have the names of etcd's flags, except `cluster-secret-file`, `allow-plaintext`,
@@ -22,7 +13,7 @@ const secretPath = textual({
 export const tlsOptions = {
   clusterSecretFile: derivedOption({
     name: 'cluster-secret-file',
-    type: secretPath,
+    type: text('FILE'),
     derivedDefault: none,
     summary: 'Enables mutual TLS on both ports with this file from `quorate secret create`.',
     reason: `The member then [derives its name and URLs](../operating/cluster-secret.md#derived-options), and joins by itself. ${reloaded}`,

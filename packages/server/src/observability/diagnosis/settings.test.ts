@@ -82,7 +82,7 @@ test('files are compared by content, lists in any order, and older releases not 
   ]);
 });
 
-test('the default upload interval is reported as members of 1.x report it', () => {
+test('the default upload interval is reported as members of 2.0.0 report it', () => {
   const effectOf = (flag: string) =>
     settings(`--backup-url=s3://bucket/a ${flag}`.trim()).find(
       ({ name }) => name === 'backup-upload-interval',
