@@ -40,10 +40,15 @@ test('a key in place of its path is refused without being quoted', () => {
   const message = 'names no file, and looks like the key or the secret itself; give the path of its file';
   for (const key of keys) {
     for (const { name, type } of everyOption)
-      if (type.placeholder === 'FILE') assertRefused(name, key, message);
+      if (type.placeholder === 'FILE' && name !== 'audit-log') assertRefused(name, key, message);
     assertRefused('auth-token', `jwt,sign-method=HS256,priv-key=${key}`, message);
     assertRefused('auth-token', key, message);
   }
+});
+
+test('a new audit log may have a path that is also base64', () => {
+  const path = '/Users/Ada/Library/Logs/Quorate/Audit';
+  assert.equal(parse({ flags: ['--audit-log', path] }).auditLog, path);
 });
 
 test('the words of an unquoted key are not quoted either', () => {

@@ -26,6 +26,8 @@ export function refuseMisplacedSecrets(given: GivenValues): void {
 
 function problemOf(option: Option<unknown>, value: string): string | null {
   const isKey = (path: string): boolean => looksLikeKey(path) && !existsSync(path);
+  // The member creates this file, so its absence says nothing.
+  if (option === options.auditLog) return null;
   if (option.type.placeholder === 'FILE') return isKey(value) ? keyForPath : null;
   if (option === options.authToken) {
     const paths = value.split(',').map((part) => part.replace(/^[\w-]+=(?=[^=])/, ''));
