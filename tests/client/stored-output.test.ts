@@ -305,6 +305,8 @@ test('every write refuses a valid Date that a fallback of the schema would repla
   for (const [schema, given, name] of [
     [z.object({ at: orNothing }), { at }, '"at"'],
     [z.object({ at: z.date().catch(new Date(0)) }), { at }, '"at"'],
+    [z.array(z.object({ at: z.date(), text: z.string() })).catch([]), [{ at, text: at.toJSON() }], '"0"'],
+    [z.object({ from: z.coerce.date(), to: z.date().catch(at) }), { from: at, to: new Date(6) }, '"to"'],
     [z.date().nullable().catch(null), at, 'the whole value'],
     [z.array(z.object({ name: z.string().trim(), at: z.date() })).catch([]), [{ name: ' a', at }], '"0"'],
     [z.object({ at: z.date().transform(Number).catch(0) }), { at }, '"at"'],

@@ -59,11 +59,19 @@ export function differences(one: unknown, other: unknown): Path[] {
   return paths;
 }
 
-/** Turns each string of `dates` in `json` into a Date, in place, unless `kept` has that string at the same path. */
-export function reviveDates(json: unknown, kept: unknown, dates: ReadonlySet<unknown>): unknown {
-  if (!isObject(json)) return json !== kept && dates.has(json) ? new Date(json as string) : json;
+/** The shape of the JSON of `value`, with `true` in place of each Date, and `false` in place of any other leaf. */
+export function markDates(value: unknown): unknown {
+  const text = JSON.stringify(value, function (this: Record<string, unknown>, name: string, json: unknown) {
+    return isObject(json) ? json : isDate(this[name]);
+  });
+  return JSON.parse(text);
+}
+
+/** Turns each string of `json` that `marks` has marked into a Date, in place, unless `kept` has it at the same path. */
+export function reviveDates(json: unknown, kept: unknown, marks: unknown): unknown {
+  if (!isObject(json)) return marks === true && json !== kept ? new Date(json as string) : json;
   for (const [name, field] of Object.entries(json))
-    Reflect.set(json, name, reviveDates(field, fieldAt(kept, [name]), dates));
+    Reflect.set(json, name, reviveDates(field, fieldAt(kept, [name]), fieldAt(marks, [name])));
   return json;
 }
 
