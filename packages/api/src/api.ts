@@ -46,7 +46,7 @@ export class Api {
   readonly messageMaxBytes: number;
   readonly gate: ReadyGate;
   /** For what a front answers without calling a method. */
-  readonly access: Pick<AccessControl, 'isInProtectedMode' | 'shutsOut'>;
+  readonly access: Pick<AccessControl, 'caughtUp' | 'isInProtectedMode' | 'shutsOut'>;
   /** The memory budget, in bytes, for requests in flight and unread responses. The API and all fronts share it. */
   readonly memory: FairPool;
   readonly #options: ApiOptions;

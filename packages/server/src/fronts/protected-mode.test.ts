@@ -132,13 +132,20 @@ test('readyz fails while a port on a network is closed, and logins open that por
   await world.remote.kv.put(put, await logIn(world.remote));
 });
 
-test('a member that is not ready does not claim to be in protected mode', async () => {
+test('a member that is not ready does not claim to be in protected mode', async (t) => {
   await using world = await setUp(undefined, undefined, false);
+  const linearize = t.mock.method(world.frontend.member, 'linearize');
+  linearize.mock.mockImplementationOnce(async () => Promise.reject(new Error('nobody leads')));
   assert.doesNotMatch((await world.get('/readyz?verbose')).text, threeWays);
   await world.remote.callRaw(diagnosticsService.methods.release.path, new Uint8Array());
   const held = world.remote.kv.put(put);
   world.frontend.clients.api.caughtUp();
   await assert.rejects(held, refusal);
+});
+
+test('readyz does not pass between the first linearizable read and the end of the start', async () => {
+  await using world = await setUp(undefined, undefined, false);
+  assert.match((await world.get('/readyz')).text, threeWays);
 });
 
 test('a member catches up before it refuses, because authentication may just have been enabled', async (t) => {

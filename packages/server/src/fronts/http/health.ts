@@ -1,5 +1,6 @@
 import {
   alarmName,
+  type Api,
   authFailure,
   awaitServedVersion,
   type HealthCounts,
@@ -12,6 +13,7 @@ import { AlarmType, RangeRequest } from '@quorate/protocol';
 import { messageOf } from '@quorate/protocol/realms';
 import { isVoter } from '@quorate/raft';
 import type { Clock } from '@quorate/replica';
+import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import { type Answer, json, plainText } from './answer.ts';
 
 export type HealthOptions = {
@@ -19,8 +21,8 @@ export type HealthOptions = {
   readonly clock: Clock;
   readonly counts: HealthCounts;
   readonly gate: Pick<ReadyGate, 'isClosed'>;
-  /** Whether protected mode closes a port on a network now. */
-  readonly hasClosedPort: () => boolean;
+  readonly access: Api['access'];
+  readonly configuration: Pick<ServerConfiguration, 'hasProtectedPort'>;
   /** The time that a check waits for a leader, in milliseconds. */
   readonly timeoutMaxMs: number;
 };
@@ -130,6 +132,8 @@ async function linearizableRead(options: HealthOptions): Promise<void> {
   const call = { deadlineMs: clock.monotonicMs() + timeoutMs };
   await awaitServedVersion(member, call);
   await member.linearize(call);
+  // Otherwise `/readyz` would pass for a moment before the check `protected_mode` knows the users.
+  options.access.caughtUp();
   await serializableRead(options);
 }
 
@@ -153,8 +157,9 @@ async function diskAnswers({ member }: HealthOptions): Promise<void> {
   return problem === null ? Promise.resolve() : Promise.reject(new Error(problem));
 }
 
-async function noClosedPort({ hasClosedPort }: HealthOptions): Promise<void> {
-  return hasClosedPort() ? Promise.reject(authFailure('protected-mode')) : Promise.resolve();
+async function noClosedPort({ configuration, access }: HealthOptions): Promise<void> {
+  const isClosed = configuration.hasProtectedPort && access.isInProtectedMode;
+  return isClosed ? Promise.reject(authFailure('protected-mode')) : Promise.resolve();
 }
 
 function unhealthy(reason: string): Answer {

@@ -87,9 +87,8 @@ async function answer(request: HttpRequest, context: FrontContext): Promise<Answ
       headers: { allow: 'GET, HEAD' },
     };
   }
-  const { api, configuration, statistics, times } = context;
-  const hasClosedPort = (): boolean => configuration.hasProtectedPort && api.access.isInProtectedMode;
-  const health = { ...context, ...times, counts: statistics.health, gate: api.gate, hasClosedPort };
+  const { gate, access } = context.api;
+  const health = { ...context, ...context.times, counts: context.statistics.health, gate, access };
   switch (path) {
     case '/version':
       return json(200, { etcdserver: etcdVersion, etcdcluster: etcdVersion, storage: etcdVersion });
