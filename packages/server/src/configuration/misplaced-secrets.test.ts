@@ -15,6 +15,7 @@ const keys = [
   ...[`${bytes.toString('hex')}\n`, bytes.toString('base64'), bytes.toString('base64url')],
   `quorate-secret-1-${bytes.toString('hex')}`,
   '[default]\naws_secret_access_key = hush',
+  ...['aws_secret_access_key=hush', '{"secretAccessKey":"hush"}', `AKIA${'A'.repeat(16)}:hush`],
 ];
 const everyOption = [...Object.values<Option<unknown>>(options), configFileOption];
 
@@ -47,7 +48,7 @@ test('a key in place of its path is refused without being quoted', () => {
 });
 
 test('a new audit log may have a path that is also base64', () => {
-  const path = '/Users/Ada/Library/Logs/Quorate/Audit';
+  const path = '/Volumes/Data/Library/Logs/Quorate/Audit';
   assert.equal(parse({ flags: ['--audit-log', path] }).auditLog, path);
 });
 
@@ -71,10 +72,15 @@ test('ordinary paths pass, and so does an existing file that is named like a key
 });
 
 test('a password in a URL is refused without being quoted', () => {
-  const message = 'has a user or a password in a URL; leave them out';
+  const message = 'has a user, a password or a query in a URL; leave them out';
   const names = everyOption.filter(({ type }) => type.placeholder === 'URLS').map(({ name }) => name);
   assert(names.includes('listen-client-urls'));
-  for (const url of ['http://root:hush@a:1', 'http://root:hu,s/h=@a:1', 'root:hush@a:1']) {
+  for (const url of [
+    'http://root:hush@a:1',
+    'http://root:hu,s/h=@a:1',
+    'root:hush@a:1',
+    'http://a:1/?password=hush',
+  ]) {
     for (const name of [...names, 'cors']) assertRefused(name, `http://b:1, ${url}`, message);
     assertRefused('initial-cluster', `n1=${url}`, message);
   }

@@ -31,11 +31,11 @@ function problemOf(option: Option<unknown>, value: string): string | null {
   if (option.type.placeholder === 'FILE') return isKey(value) ? keyForPath : null;
   if (option === options.authToken) {
     const paths = value.split(',').map((part) => part.replace(/^[\w-]+=(?=[^=])/, ''));
-    return paths.some(isKey) ? keyForPath : null;
+    return [value, ...paths].some(isKey) ? keyForPath : null;
   }
   // The errors about a bucket quote nothing, and say where its keys belong.
   if (option === options.backupUrl || option === options.backupS3Endpoint) return null;
   const hasUrls = option.type.placeholder.includes('URL') || option === options.cors;
-  const hasUser = hasUrls && value.replaceAll(socketUrl, '').includes('@');
-  return hasUser ? 'has a user or a password in a URL; leave them out' : null;
+  const hasUser = hasUrls && /[@?]/.test(value.replaceAll(socketUrl, ''));
+  return hasUser ? 'has a user, a password or a query in a URL; leave them out' : null;
 }

@@ -29,7 +29,7 @@ const introduction = `# Configure a member
 
 Each option of \`quorate serve\` is a flag, an environment variable and a key in the configuration file: \`--data-dir\`,
 \`QUORATE_DATA_DIR\` and \`data-dir\`. A flag overrides the variable, and the variable overrides the file. If an option
-is wrong, the member says what to do and does not start. An unknown key in the file or a misspelt variable only causes a warning, unless ignoring
+is wrong, the member says what to do and does not start. An unknown key in the file, or a variable that resembles an option, only causes a warning, unless ignoring
 it is [unsafe](etcd-flags.md). \`quorate serve --help\` explains when to change each option.
 A size is a number of bytes, or has a binary unit: \`8GiB\`, or \`8Gi\` as in Kubernetes. A fraction such as \`1.2Gi\` is rounded up to whole bytes.
 

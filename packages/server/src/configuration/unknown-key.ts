@@ -14,7 +14,7 @@ const guarding: ReadonlySet<string> = new Set(
 );
 
 const securityWords = /tls|ssl|cert|auth|secur|cipher|crl|trust|allow|passw|(?<![a-z])(ca|key)(?![a-z])/i;
-const placeWords = /data|cluster|discovery/i;
+const placeWords = /data|cluster|discovery|^backup|^config(-path)?$/i;
 
 /**
  * Whether ignoring an unknown key could leave the member less safe than its configuration file intends. `nearest` is

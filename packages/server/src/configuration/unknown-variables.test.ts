@@ -20,7 +20,13 @@ test('a variable is refused if the configuration file would refuse it as a key',
     const message = `${variable} is no option; did you mean ${meant}?`;
     assert.throws(() => warningsOf({ [variable]: 'hush' }), { name: 'ConfigurationError', message });
   }
-  for (const variable of ['QUORATE_DATA_DIRECTORY', 'QUORATE_TLS', 'QUORATE_BACKUP_S3_ACCESS_KEY']) {
+  for (const variable of [
+    'QUORATE_DATA_DIRECTORY',
+    'QUORATE_BACKUP_BUCKET',
+    'QUORATE_CONFIG',
+    'QUORATE_TLS',
+    'QUORATE_BACKUP_S3_ACCESS_KEY',
+  ]) {
     const message = `${variable} is no option; see quorate serve --help for those that exist`;
     assert.throws(() => warningsOf({ [variable]: 'hush' }), { name: 'ConfigurationError', message });
   }
