@@ -9,6 +9,10 @@ const keys = Array.from({ length: 300 }, (_, index) => `k/${String(index).padSta
 const prefix = Buffer.from('k/');
 const rules = { origin: '', limit: 0, makePermanent: false, newTtlSeconds: 0, includesJobs: false };
 
+/** The files that undos have left. The directory's `.gitignore` stays for later plans. */
+const leftOn = (disk: MemoryDisk) =>
+  [...disk.files()].filter(({ path }) => path !== '/state/undo/.gitignore');
+
 /** A cluster whose keys were deleted by mistake. */
 async function afterMistake(seed = 1) {
   const members = await openTestCluster({ members: 1 });
@@ -74,7 +78,7 @@ test('after a power loss at any disk operation, an undo completes and leaves the
     const values = await Array.fromAsync(client.range({ prefix }), (entry) => entry.text());
     const theirs = values.filter((value) => value === 'theirs');
     assert.deepEqual([values.length, theirs.length], isHalfway ? [298, 2] : [300, 0], `step ${step}`);
-    assert.deepEqual([...disk.files()], []);
+    assert.deepEqual(leftOn(disk), []);
   }
 });
 
@@ -109,7 +113,7 @@ test('nothing is written if the disk has no room for the plan', async () => {
   await using scene = await afterMistake();
   scene.disk.capacityBytes = 10_000;
   await assert.rejects(scene.run(), { problem: { code: 'journal', path: '/state/undo' } });
-  assert.deepEqual([await scene.client.count({ prefix }), [...scene.disk.files()]], [0, []]);
+  assert.deepEqual([await scene.client.count({ prefix }), leftOn(scene.disk)], [0, []]);
 });
 
 test('of two runs at once, the one that loses leaves the plan to the other', async () => {
@@ -119,5 +123,5 @@ test('of two runs at once, the one that loses leaves the plan to the other', asy
   assert.equal(await late.write(false), false);
   await scene.client.compact(scene.revision + 1);
   assert(await scene.run());
-  assert.deepEqual([await scene.client.count({ prefix }), [...scene.disk.files()]], [300, []]);
+  assert.deepEqual([await scene.client.count({ prefix }), leftOn(scene.disk)], [300, []]);
 });
