@@ -1,4 +1,4 @@
-import type { QuorateClient } from '@quorate/client';
+import { type QuorateClient, QuorateError } from '@quorate/client';
 import type { FetchPause } from './locks/fetch-pause.ts';
 import { trimEvents } from './waits/events.ts';
 import { FinishChecks } from './waits/finish-checks.ts';
@@ -17,6 +17,9 @@ import { inReserve, type QueueOperation } from './store/queue-transaction.ts';
 
 /** A `Worker`'s calls are retried until an outage is over. All other calls have the role `producer`, and time out. */
 export type Role = 'producer' | 'worker';
+
+/** Compactions are rare, so a query seldom meets more than one. */
+const queryAttemptsMax = 3;
 
 /** On average, a queue's old events are trimmed once for every 1,000 new events. */
 const trimmingEvents = 1_000;
@@ -87,11 +90,18 @@ export class Queues {
     return this.#lanes.get(`${role} ${queue.name}`)?.settled();
   }
 
-  /** Runs a query with the timeouts of a producer. */
+  /** Runs a query with the timeouts of a producer. It begins again if a compaction has removed the revision that it chose. */
   async read<Result>(queue: QueueKeys, query: (reader: QueueReader) => Promise<Result>): Promise<Result> {
-    return withinTime(this.#timeouts, async (callOptions) =>
-      query(new QueueReader(this.client, queue, callOptions)),
-    );
+    return withinTime(this.#timeouts, async (callOptions) => {
+      for (let attempt = 1; ; attempt += 1) {
+        try {
+          return await query(new QueueReader(this.client, queue, callOptions));
+        } catch (error) {
+          const isCompacted = error instanceof QuorateError && error.code === 'compacted';
+          if (!isCompacted || attempt === queryAttemptsMax) throw error;
+        }
+      }
+    });
   }
 
   /**
