@@ -81,8 +81,8 @@ export class AccessControl {
 
   /** Whether this call needs no login, as far as this member knows. If so, `identify` and `authorize` do nothing. */
   isOpen({ needs, knowing }: AccessRule, connection: Connection): boolean {
-    if (this.shutsOut(connection)) return false;
-    return needs === 'nothing' || (!this.#isEnabled && this.#hasCaughtUp && knowing !== 'latest');
+    if (this.#isEnabled || !this.#hasCaughtUp) return needs === 'nothing';
+    return !this.needsLogin(connection) && (needs === 'nothing' || knowing !== 'latest');
   }
 
   /**
