@@ -7,11 +7,14 @@ import { step } from './harness/steps.ts';
 const floodWrites = 32;
 
 test("a client's write overtakes the backlog of another client, whose own writes keep their order", async () => {
-  await using partitioned = await PartitionedCluster.start();
+  // The leader must stay while the links are held, however long a busy machine takes to send the flood.
+  await using partitioned = await PartitionedCluster.start({ electionTimeoutMs: 50_000 });
   const { cluster } = partitioned;
   const leader = await cluster.leader();
-  await using noisy = cluster.connect({ endpoints: [leader.endpoint] });
-  await using quiet = cluster.connect({ endpoints: [leader.endpoint] });
+  // A hedged copy would count as a further pending write.
+  const options = { endpoints: [leader.endpoint], hedging: false };
+  await using noisy = cluster.connect(options);
+  await using quiet = cluster.connect(options);
   for (const client of [noisy, quiet]) await client.put('first', 'opens the session');
   const pendingWrites = (count: number): Promise<unknown> =>
     eventually(`the leader has ${count} pending writes`, async () => {
@@ -22,15 +25,19 @@ test("a client's write overtakes the backlog of another client, whose own writes
   step('The links to the followers carry nothing, and one client sends 16 MB.');
   const releases = (await cluster.followers()).map((follower) => partitioned.holdMessagesTo(follower));
   const value = Buffer.alloc(500_000, 1);
-  const flood = Promise.all(Array.from({ length: floodWrites }, () => noisy.put('cache', value)));
-  await pendingWrites(floodWrites);
+  const flood = [];
+  // Send one at a time. A write that overtakes its predecessor may be refused, and its retry waits for a commit.
+  while (flood.length < floodWrites) {
+    flood.push(noisy.put('cache', value));
+    await pendingWrites(flood.length);
+  }
 
   step('Another client writes one byte, and the links come back.');
   const calm = quiet.put('state', '1');
   await pendingWrites(floodWrites + 1);
   for (const release of releases) release();
 
-  const revisions = (await flood).map(({ revision }) => revision);
+  const revisions = (await Promise.all(flood)).map(({ revision }) => revision);
   const { revision } = await calm;
   assert.deepEqual(
     revisions,
