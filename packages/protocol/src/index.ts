@@ -39,5 +39,11 @@ export { quotaDefaultBytes, requestDefaultMaxBytes } from './default-limits.ts';
 export * from './quota-limits.ts';
 export { sharedEntryMaxBytes } from './shared-entry.ts';
 export { operationsOf } from './transaction-operations.ts';
+export {
+  ephemeralKeysVersion,
+  ephemeralTtlMaxSeconds,
+  isEphemeralLease,
+  isGrantedLease,
+} from './ephemeral-key.ts';
 export { isOwnershipLease, ownershipLeaseId, skipOwnershipLeases } from './ownership-lease.ts';
 export { holdMaxMs, holdMinMs, holdMsFor, runMsOf } from './turn-times.ts';
