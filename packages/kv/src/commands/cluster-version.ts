@@ -22,7 +22,7 @@ type CommandBody = NonNullable<Command['body']>;
  * The cluster version says which commands the log may have. docs/operating/upgrades.md lists the versions. This is
  * the highest one that this release understands.
  */
-export const clusterVersionMax = 7;
+export const clusterVersionMax = 8;
 
 /**
  * The first version that a `raiseVersion` command sets. Older releases do not announce a version, so their cluster
