@@ -6,7 +6,7 @@ import { describe, test } from 'node:test';
 import { type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
 import { DataDirectory, finishReplacement, replaceOwner } from './data-directory.ts';
-import type { Identity } from './identity-file.ts';
+import { formatVersionMax, type Identity } from './identity-file.ts';
 import { NodeFileSystem } from './node-file-system.ts';
 import { StorageError } from './storage-error.ts';
 import { commands, entriesWrite, hardState } from './testing/log-fixture.ts';
@@ -226,12 +226,13 @@ describe('a data directory', () => {
 
   test('of a newer format is refused', async () => {
     const disk = await usedDisk(0);
-    const newer = JSON.stringify({ formatVersion: 8, anything: [] });
+    const newer = JSON.stringify({ formatVersion: formatVersionMax + 1, anything: [] });
     disk.truncate(`${dataPath}/identity.json`, 0);
     disk.poke(`${dataPath}/identity.json`, 0, new TextEncoder().encode(newer));
     const error = await refusal(disk);
     assert.equal(error.code, 'newer-format');
-    assert.match(error.message, /format version 8, and this version of Quorate reads up to 7/);
+    const reason = `format version ${formatVersionMax + 1}, and this version of Quorate reads up to ${formatVersionMax}`;
+    assert.match(error.message, new RegExp(reason));
   });
 
   test('keeps a raised format and a changed identity that are written at the same time', async () => {

@@ -22,12 +22,12 @@ test('a new cluster with the hold has version 6 until the operator raises it', a
     assert.equal(code, 0, stderr);
     return stdout;
   };
-  assert.match(await run('cluster-version'), /^a .* 7 +yes\ncluster version 6/m);
+  assert.match(await run('cluster-version'), /^a .* 8 +yes\ncluster version 6/m);
   const { version, stage, delayMs } = JSON.parse(await run('cluster-version', '--json'));
   assert.deepEqual({ version, stage, delayMs }, { version: 6, stage: 'held', delayMs: 300_000 });
-  assert.deepEqual(JSON.parse(await run('cluster-version', 'raise', '--json')), { version: 7, previous: 6 });
-  assert.equal((await member.client.clusterVersion()).version, 7);
-  assert.equal(JSON.parse(await run('status', '--json')).clusterVersion, 7);
-  assert.match(await run('cluster-version'), /^cluster version 7, the highest/m);
+  assert.deepEqual(JSON.parse(await run('cluster-version', 'raise', '--json')), { version: 8, previous: 6 });
+  assert.equal((await member.client.clusterVersion()).version, 8);
+  assert.equal(JSON.parse(await run('status', '--json')).clusterVersion, 8);
+  assert.match(await run('cluster-version'), /^cluster version 8, the highest/m);
   await member.client.roles.add('readers');
 });

@@ -71,5 +71,6 @@ for (const [what, commands, expected] of [
 
 test('a raise beyond this release cannot be read, and the error says what to do', () => {
   const data = encodeCommand({ requestId: undefined, body: raise(clusterVersionMax + 1) });
-  assert.throws(() => decodeCommand(data), /the cluster has version 8, .* up to 7: upgrade this member/);
+  const reason = `the cluster has version ${clusterVersionMax + 1}, .* up to ${clusterVersionMax}: upgrade this member`;
+  assert.throws(() => decodeCommand(data), new RegExp(reason));
 });

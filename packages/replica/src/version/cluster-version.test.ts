@@ -10,6 +10,7 @@ import { ReplicaCluster } from '../testing/replica-cluster.ts';
 
 const put = { $case: 'put', put: PutRequest.create({ key: new Uint8Array([1]) }) } as const;
 const delayMs = 2_000;
+const allHighest = [clusterVersionMax, clusterVersionMax, clusterVersionMax];
 
 /** Three members whose releases a test changes. */
 class Releases implements AsyncDisposable {
@@ -102,12 +103,12 @@ describe('a new cluster', () => {
     await all.finish(
       Promise.all([1, 2].map(async (each) => all.member(each).clusterVersion.raiseBeforeServing(all.call))),
     );
-    assert.equal(leader.clusterVersion.current, 7);
+    assert.equal(leader.clusterVersion.current, clusterVersionMax);
     assert.equal(leader.status().lastIndex, before + 1);
   });
 
   test('stays at version 6 if a member holds a later one back', async () => {
-    await using all = await Releases.start({ max: 7 }, { max: 7 }, { max: 7, isHeld: true });
+    await using all = await Releases.start({}, {}, { isHeld: true });
     for (const number of [1, 2, 3]) await all.startAt(number);
     await all.wait(3 * delayMs);
     assert.deepEqual(all.versions, [6, 6, 6]);
@@ -116,13 +117,13 @@ describe('a new cluster', () => {
 
   test('stays at version 6 while an older process may take over a follower', async () => {
     let older: string | null = '2.0.0 in process 7';
-    await using all = await Releases.start({ max: 7 }, { max: 7 }, { max: 7, olderSuccessor: () => older });
+    await using all = await Releases.start({}, {}, { olderSuccessor: () => older });
     for (const number of [1, 2, 3]) await all.startAt(number);
     await all.wait(3 * delayMs);
     assert.deepEqual(all.versions, [6, 6, 6]);
     older = null;
     await all.wait(3 * delayMs);
-    assert.deepEqual(all.versions, [7, 7, 7]);
+    assert.deepEqual(all.versions, allHighest);
   });
 
   test('keeps the version 6 of restored data until the delay has passed', async () => {
@@ -133,30 +134,30 @@ describe('a new cluster', () => {
     for (const number of [1, 2, 3]) await all.startAt(number);
     assert.deepEqual(all.versions, [6, 6, 6]);
     await all.wait(3 * delayMs);
-    assert.deepEqual(all.versions, [7, 7, 7]);
+    assert.deepEqual(all.versions, allHighest);
   });
 });
 
 describe('a member that is about to serve old data', () => {
   for (const isHeld of [false, true]) {
     test(`raises it to exactly 6, ${isHeld ? 'despite the hold' : 'without the delay'}`, async () => {
-      const policy = { max: 7, isHeld, delayMs: 3_600_000 };
+      const policy = { isHeld, delayMs: 3_600_000 };
       await using all = await Releases.upgraded(policy, policy, policy);
       await Promise.all([1, 2, 3].map(async (number) => all.startAt(number)));
       await all.run(2, policy);
       await all.startAt(2);
       await all.wait(3 * delayMs);
       assert.deepEqual(all.formats, [6, 6, 6]);
-      assert.equal(await all.raiseAt(1), 7);
+      assert.equal(await all.raiseAt(1), clusterVersionMax);
     });
   }
 
   test('leaves a later version to the delay', async () => {
-    await using all = await Releases.upgraded({ max: 7 }, { max: 7 }, { max: 7 });
+    await using all = await Releases.upgraded({}, {}, {});
     await all.startAt(1);
     assert.equal(all.member(1).clusterVersion.current, 6);
     await all.wait(3 * delayMs);
-    assert.deepEqual(all.formats, [7, 7, 7]);
+    assert.deepEqual(all.formats, allHighest);
   });
 
   for (const remedy of ['starts', 'is removed']) {
@@ -236,23 +237,25 @@ describe('an upgraded cluster', () => {
     await all.wait(delayMs - 100);
     assert.deepEqual(all.versions, [1, 1, 1]);
     await all.wait(2 * delayMs);
-    assert.deepEqual(all.versions, [7, 7, 7]);
-    assert.deepEqual(all.formats, [7, 7, 7]);
+    assert.deepEqual(all.versions, allHighest);
+    assert.deepEqual(all.formats, allHighest);
     await all.run(2, {});
-    assert.equal(all.member(2).directory.formatVersion, 7);
+    assert.equal(all.member(2).directory.formatVersion, clusterVersionMax);
   });
 
-  test('of version 3 keeps it until its last member is upgraded', async () => {
-    await using all = await Releases.upgraded({ max: 3 }, { max: 3 }, { max: 3 });
-    assert.equal(await all.raiseAt(1), 3);
-    for (const number of [1, 2]) await all.run(number, {});
-    await all.wait(3 * delayMs);
-    await assert.rejects(all.raiseAt(1), { code: 'cannot-raise-version', message: /m3 runs .*upgrade it/ });
-    assert.deepEqual(all.formats, [3, 3, 3]);
-    await all.run(3, {});
-    await all.wait(3 * delayMs);
-    assert.deepEqual(all.formats, [7, 7, 7]);
-  });
+  for (const max of [3, clusterVersionMax - 1]) {
+    test(`of version ${max} keeps it until its last member is upgraded`, async () => {
+      await using all = await Releases.upgraded({ max }, { max }, { max });
+      assert.equal(await all.raiseAt(1), max);
+      for (const number of [1, 2]) await all.run(number, {});
+      await all.wait(3 * delayMs);
+      await assert.rejects(all.raiseAt(1), { code: 'cannot-raise-version', message: /m3 runs .*upgrade it/ });
+      assert.deepEqual(all.formats, [max, max, max]);
+      await all.run(3, {});
+      await all.wait(3 * delayMs);
+      assert.deepEqual(all.formats, allHighest);
+    });
+  }
 
   test('forgets the announcement of a member that goes back', async () => {
     await using all = await Releases.upgraded({}, {}, {});
@@ -268,8 +271,8 @@ describe('an upgraded cluster', () => {
       await using all = await Releases.upgraded(...[0, 1, 2].map((each) => ({ isHeld: each === holder })));
       await all.wait(3 * delayMs);
       assert.deepEqual(all.versions, [1, 1, 1]);
-      assert.equal(await all.raiseAt(1), 7);
-      assert.equal(await all.raiseAt(2), 7);
+      assert.equal(await all.raiseAt(1), clusterVersionMax);
+      assert.equal(await all.raiseAt(2), clusterVersionMax);
     });
   }
 
@@ -310,7 +313,7 @@ describe('an upgraded cluster', () => {
     assert.equal(leader.status().lastIndex, lastIndex + 1);
     events.receive = receive;
     for (const message of late) receive(message);
-    assert.equal(await all.finish(raised), 7);
+    assert.equal(await all.finish(raised), clusterVersionMax);
     assert.equal((await all.finish(added)).added.length, 1);
   });
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { clusterVersionMax as highest } from '@quorate/kv';
 import * as wire from '@quorate/protocol/peer';
 import { noIndex, toMemberId } from '@quorate/raft';
 import { checkHello, checkHelloReply, encodeHello, encodeHelloReply } from './greeting.ts';
@@ -31,31 +32,34 @@ test('a caller is refused if it runs a release before 2.0.0', () => {
 
 test('a caller is refused if it does not understand the cluster version', () => {
   assert.deepEqual(
-    checkHello(hello, member(n1, 8), () => true),
+    checkHello(hello, member(n1, highest + 1), () => true),
     {
       accepted: false,
       refusal: 'too-old',
-      explanation: 'its release is too old for this cluster, which has version 8; upgrade it',
+      explanation: `its release is too old for this cluster, which has version ${highest + 1}; upgrade it`,
     },
   );
 });
 
 test('a member that is too old learns the version, in the field that its release prints', () => {
-  const reply = encodeHelloReply(member(n1, 8), 'too-old', false);
+  const reply = encodeHelloReply(member(n1, highest + 1), 'too-old', false);
   assert.partialDeepStrictEqual(wire.HelloReply.decode(reply), {
     status: wire.HelloReply_Status.UNSUPPORTED_VERSION,
-    protocolVersion: 8,
+    protocolVersion: highest + 1,
   });
   assert.equal(
     checkHelloReply(reply, member(n2, 7), n1)?.message,
-    'its cluster has version 8, and this release understands up to 7; upgrade this member',
+    `its cluster has version ${highest + 1}, and this release understands up to ${highest}; upgrade this member`,
   );
 });
 
 test('nothing is sent to a peer that is too old, whatever it replies', () => {
   const accepted = encodeHelloReply(member(n1, 7), null, false);
   assert.equal(checkHelloReply(accepted, member(n2, 7), n1), null);
-  assert.match(checkHelloReply(accepted, member(n2, 8), n1)?.message ?? '', /too old for this cluster/);
+  assert.match(
+    checkHelloReply(accepted, member(n2, highest + 1), n1)?.message ?? '',
+    /too old for this cluster/,
+  );
   for (const refusal of [null, 'unconfirmed', 'unknown-sender'] as const) {
     const reply = wire.HelloReply.decode(encodeHelloReply(member(n1, 7), refusal, false));
     for (const clusterVersionMax of oldVersions) {

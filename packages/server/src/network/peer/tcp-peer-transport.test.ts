@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Server, Socket } from 'node:net';
 import { after, test } from 'node:test';
+import { clusterVersionMax } from '@quorate/kv';
 import { type Message, toMemberId } from '@quorate/raft';
 import { ManualClock, pong, testPeerCalls } from '@quorate/replica/testing';
 import { until } from '../../testing/until.ts';
@@ -71,10 +72,11 @@ async function playedConversation(host: PeerHost): Promise<RawPeer> {
 test('a member that wants to join learns that it is too old for the cluster', async () => {
   const host = await open(1n);
   const options = { links: new PlainLinks(false), clock: new ManualClock(), timeoutMs: 1, signal: undefined };
-  host.requiredVersion = 7;
+  host.requiredVersion = clusterVersionMax;
   assert.equal((await inquire(host.url, options)).memberId, n1);
-  host.requiredVersion = 8;
-  await assert.rejects(inquire(host.url, options), /its cluster has version 8, .*; upgrade this member/);
+  host.requiredVersion = clusterVersionMax + 1;
+  const reason = `its cluster has version ${clusterVersionMax + 1}, .*; upgrade this member`;
+  await assert.rejects(inquire(host.url, options), new RegExp(reason));
 });
 
 test("members receive their peers' messages in order", async () => {
