@@ -134,10 +134,39 @@ describe('undo', () => {
     assert.match((await undo('d/', revision, '', expire)).stderr, /d\/lock \(its lease ended\)/);
     assert.match((await undo('d/', revision, '--yes')).stdout, /^! d\/lock.*Not restored/ms);
     assert.deepEqual([await state('d/'), (await client.get('d/live'))?.lease], ['live=1', live.id]);
-    await undo('d/', revision, '--yes --make-permanent');
+    assert.match((await undo('d/', revision, '--yes --make-permanent')).stdout, /may be a lock.*1 key/);
     assert.equal((await client.get('d/lock'))?.lease, 0n);
     assert.match((await undo('d/', revision, '--make-permanent')).stdout, /nothing to change/);
   });
+
+  for (const source of ['history', 'snapshot']) {
+    test(`held and ephemeral keys are listed, and change only with --include-leased, from a ${source}`, async () => {
+      const prefix = `${source}/`;
+      const former = await client.createLease({ ttlSeconds: 300 });
+      const holder = await client.createLease({ ttlSeconds: 300 });
+      for (const key of ['leader', 'member']) await client.put(prefix + key, 'a', { lease: former.id });
+      const to = await fill(prefix, 's');
+      const file = join(directory, `${source}.snapshot`);
+      await member.saveBackup(file);
+      await client.deleteRange({ prefix });
+      await client.put(`${prefix}leader`, 'b', { lease: holder.id });
+      const run = (flags: string) =>
+        undo(prefix, to, `--yes ${flags} ${source === 'snapshot' ? `--snapshot ${file}` : ''}`);
+
+      const { code, stdout } = await run('');
+      assert.match(
+        stdout,
+        /^= \w+\/leader\t"b".*^= \w+\/member.*^Left as they are.*--include-leased.*2 keys/ms,
+      );
+      assert.deepEqual([code, await state(prefix)], [0, 'leader=b s=old']);
+      assert.match((await run('--make-permanent')).stdout, /2 keys\nnothing was changed\n$/);
+      const { counts, shown } = JSON.parse((await run('--ttl 1m --json')).stdout);
+      assert.deepEqual([counts.leased, shown[0].action, shown[0].keyText], [2, 'leased', `${prefix}leader`]);
+      assert.equal(await state(prefix), 'leader=b s=old');
+      assert.match((await run('--include-leased')).stdout, /Changed because of --include-leased.*2 keys/);
+      assert.equal(await state(prefix), 'leader=a member=a s=old');
+    });
+  }
 
   test('a deleted or overwritten key with a TTL comes back with its lease', async () => {
     const leases = [];
@@ -165,7 +194,7 @@ describe('undo', () => {
     assert.match((await undo('ended/', revision, '--yes')).stdout, /nothing was brought back: add --ttl/);
     assert.match(
       (await undo('ended/', revision, '--yes --ttl 10m')).stdout,
-      /Restored with a new TTL.*1 key/,
+      /Restored with a new TTL.*may be a lock.*1 key/,
     );
     assert.deepEqual([await state('ended/'), Number.isFinite(await client.ttl('ended/a'))], ['a=1', true]);
     assert.match((await undo('ended/', revision, '--ttl 10m')).stdout, /nothing to change/);

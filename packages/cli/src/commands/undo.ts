@@ -8,7 +8,9 @@ import { toBytes, withEscapes } from './key-range.ts';
 
 const description = `Reverts the keys under a prefix to an earlier time or revision, in the running cluster. It reads the cluster's own history, or the backup if that is compacted.
 
-It shows the difference and asks first. The changes are new revisions, which watchers see. If a key that it would write has changed since the preview, it names the key and fails. Keys with a TTL come back with their original expiry. Keys that would have expired, locks, and others whose lease has ended, come back only with --ttl or --make-permanent. If it cannot tell whether a key would have expired, it leaves the key out and exits with 1.
+It shows the difference and asks first. The changes are new revisions, which watchers see. If a key that it would write has changed since the preview, it names the key and fails. Keys with a TTL come back with their original expiry. Keys that would have expired, and others whose lease has ended, come back only with --ttl or --make-permanent. If it cannot tell whether a key would have expired, it leaves the key out and exits with 1.
+
+Without --include-leased, it changes no key that a granted lease holds now, and brings back no ephemeral key. That is a key on a granted lease of at most 300 seconds, such as a lock.
 
 An undo that fits into one transaction is atomic. A larger one takes several, and keeps the old values in --state-dir until it finishes. If it is interrupted, run it again: it skips keys that others have changed meanwhile. It prints the revision that undoes the undo.`;
 
@@ -31,6 +33,7 @@ export function addUndo(program: Command, cli: Invocation): void {
       ).conflicts('makePermanent'),
     )
     .option('--make-permanent', 'restore keys whose lease has ended, without a lease')
+    .option('--include-leased', 'also change keys that a granted lease holds, and bring back ephemeral keys')
     .option('--skip-changed', 'skip keys that have changed since the preview, and write the others')
     .option('--include-jobs', 'also revert scheduled jobs, which may repeat finished runs')
     .option(

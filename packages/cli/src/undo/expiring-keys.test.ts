@@ -34,8 +34,8 @@ test('keys come back with their expiry, without locks and those that expire befo
   const prepare = await deleteByMistake(cluster);
   await clock.sleep(4_000);
   await using undo = await prepare();
-  const { counts, ttls, locks } = undo.preview.difference;
-  assert.deepEqual([counts.create, counts.skip, ttls, locks], [2, 2, { kept: 2, unknown: 0 }, 1]);
+  const { counts, ttls } = undo.preview.difference;
+  assert.deepEqual([counts.create, counts.skip, ttls, counts.leased], [2, 1, { kept: 2, unknown: 0 }, 1]);
   await clock.sleep(3_500);
   assert.deepEqual([await undo.write(false), undo.writer.expired], [true, 1]);
   assert.deepEqual([await client.count({ prefix }), await client.ttl('k/60')], [1, 52]);

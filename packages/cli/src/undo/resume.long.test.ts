@@ -90,6 +90,7 @@ test('a request that may not mean the unfinished undo is refused', async () => {
     ['other-time', { to: { atMs: 86_400_000, text: '10m ago' } }],
     ['other-time', { to: { atMs: 1, text: '9m ago' } }],
     ['other-options', { makePermanent: true }],
+    ['other-options', { includesLeased: true }],
   ] as const) {
     await assert.rejects(run(request), { problem: { code, revision } });
   }

@@ -82,8 +82,9 @@ async function confirmAndApply(undo: Undo, request: UndoCommand, cli: Invocation
   if (changes.count === 0) {
     // This removes the plans that are complete, or taken back.
     if (options.dryRun !== true) await undo.write(true);
-    const hasSkipped = preview.difference.counts.skip > 0;
-    const text = hasSkipped ? 'nothing was brought back: add --ttl or --make-permanent' : 'nothing to change';
+    const { skip, leased } = preview.difference.counts;
+    const unchanged = leased > 0 ? 'nothing was changed' : 'nothing to change';
+    const text = skip > 0 ? 'nothing was brought back: add --ttl or --make-permanent' : unchanged;
     return await finish('nothing-to-do', `${text}\n`);
   }
   if (options.dryRun === true) return await finish('dry-run', 'dry run: nothing was changed\n');

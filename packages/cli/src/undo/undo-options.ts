@@ -18,6 +18,7 @@ export type UndoOptions = RequestOptions &
     readonly ttl?: string;
     readonly skipChanged?: boolean;
     readonly includeJobs?: boolean;
+    readonly includeLeased?: boolean;
     readonly snapshot?: string;
     readonly stateDir?: string;
     readonly discard?: boolean;
@@ -47,6 +48,7 @@ export function toRequest(prefix: Uint8Array, options: UndoOptions): Omit<UndoRe
     makePermanent: options.makePermanent === true,
     newTtlSeconds: options.ttl === undefined ? 0 : parseTtl('--ttl', options.ttl),
     includesJobs: options.includeJobs === true,
+    includesLeased: options.includeLeased === true,
   };
 }
 

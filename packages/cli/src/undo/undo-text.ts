@@ -16,7 +16,13 @@ import { CliError, messageOf } from '../cli-error.ts';
 import { toBase64 } from '../format/entry-json.ts';
 import { counted, formatId } from '../format/units.ts';
 
-const signs: Readonly<Record<Action, string>> = { create: '+', update: '~', delete: '-', skip: '!' };
+const signs: Readonly<Record<Action, string>> = {
+  create: '+',
+  update: '~',
+  delete: '-',
+  skip: '!',
+  leased: '=',
+};
 const columnsMax = { key: 200, value: 60 };
 
 export const queuesNote =
@@ -41,7 +47,9 @@ export function previewText({ prefix, origin }: UndoRequest, undo: Undo): string
   const gapMs = past.askedMs === null || past.atMs === null ? 0 : past.askedMs - past.atMs;
   const gap = `That is ${Math.round(gapMs / 1_000)} s before the time asked for. If keys were written in those seconds, these writes are undone too.\n`;
   const parts = 'Not atomic: this takes several transactions, and readers see the states between them.\n';
-  const body = changes.count + difference.counts.skip === 0 ? '' : differenceText(difference);
+  const body = Object.values(difference.counts).every((count) => count === 0)
+    ? ''
+    : differenceText(difference);
   const { left } = difference.jobs;
   const jobs = `Scheduled jobs stay as they are, so that no finished run is repeated. --include-jobs puts them back too: ${counted(left, 'key')}\n`;
   return `${head}${gapMs >= 1_000 ? gap : ''}${body}${left > 0 ? jobs : ''}${isAtomic ? '' : parts}`;
@@ -61,27 +69,33 @@ export function previewToJson({ past, presentRevision, difference }: Preview) {
   };
 }
 
-function differenceText({ counts, leases, ttls, locks = 0, jobs, shown }: Difference): string {
+function differenceText({ counts, leases, ttls, jobs, shown }: Difference): string {
   const { kept = 0, unknown = 0 } = ttls ?? {};
-  const hidden = counts.create + counts.update + counts.delete + counts.skip - shown.length;
+  const hidden = counts.create + counts.update + counts.delete + counts.skip + counts.leased - shown.length;
   const notes = [
     [
-      counts.skip - unknown - locks,
+      counts.skip - unknown,
       'Not restored (!), because the lease or TTL has ended. --ttl restores them with a new TTL, --make-permanent without one',
     ],
     [unknown, 'Not restored (!), because the cluster no longer knows when they would have expired'],
     [
-      locks,
-      'Not restored (!), because they are locks. --ttl or --make-permanent restores them with their lease',
+      counts.leased,
+      'Left as they are (=), because a granted lease holds them now, or they were ephemeral keys such as locks. --include-leased changes them too',
     ],
     [kept, 'Restored with their original expiry'],
-    [leases.dropped, 'Permanent from now on, because the lease has ended'],
+    [
+      leases.dropped,
+      'Permanent from now on, because the lease has ended. Each may be a lock, which then never ends',
+    ],
     [
       leases.replaced,
-      'Restored with a new TTL, even if the old one has expired. Any lock among them is held for that long',
+      'Restored with a new TTL, even if the old one has expired. Each may be a lock, which is then held for that long',
     ],
     [leases.kept - kept, 'Restored with a live lease. Any lock among them is held again'],
-    [leases.disturbed, 'Overwritten or deleted in spite of a live lease. A lock among them is lost'],
+    [
+      leases.disturbed,
+      'Changed because of --include-leased. A lock among them loses its owner, or returns to a former one',
+    ],
     [jobs.written, 'Keys of scheduled jobs. Runs that have finished since may be repeated'],
   ] as const;
   return [

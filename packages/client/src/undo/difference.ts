@@ -1,10 +1,15 @@
 import { jobsPrefix } from '../jobs/job-records.ts';
 import type { ChangeList } from './change-list.ts';
 import type { Entry, Pair } from './entries.ts';
-import { isLock, type TargetLeases } from './target-leases.ts';
+import type { TargetLeases } from './target-leases.ts';
 
-/** What the undo does to a key. `skip`: the key is not restored, because its lease has ended or it is a lock. */
-export type Action = 'create' | 'update' | 'delete' | 'skip';
+/**
+ * What the undo does to a key. The last two leave it as it is.
+ *
+ * - `skip`: its lease has ended.
+ * - `leased`: a granted lease holds it now, or it would come back as an ephemeral key.
+ */
+export type Action = 'create' | 'update' | 'delete' | 'skip' | 'leased';
 
 /** A key of the preview. Long values are cut. */
 export type Shown = {
@@ -20,7 +25,7 @@ export type Difference = {
   readonly counts: Record<Action, number>;
   /**
    * Counts of written keys. `kept`: restored with the original lease. `dropped`: restored without the ended lease.
-   * `replaced`: given a new TTL instead of the ended lease. `disturbed`: currently attached to a lease.
+   * `replaced`: given a new TTL instead of the ended lease. `disturbed`: written only because of `includesLeased`.
    */
   readonly leases: { kept: number; dropped: number; replaced: number; disturbed: number };
   /**
@@ -28,8 +33,6 @@ export type Difference = {
    * keys whose TTL may have time left. Absent in a plan of release 0.3.0.
    */
   readonly ttls?: { kept: number; unknown: number };
-  /** Of the skipped keys, the locks whose lease still lives. Their owners have released or lost them. */
-  readonly locks?: number;
   /** The keys of scheduled jobs that differ: those left as they are, and those written on request. */
   readonly jobs: { left: number; written: number };
   /** The first keys of each action. */
@@ -44,6 +47,8 @@ export type DifferenceOptions = WriteRules & {
 export type WriteRules = {
   /** Whether to restore the keys of scheduled jobs too. Finished runs may then be repeated. */
   readonly includesJobs: boolean;
+  /** Whether to change keys that a granted lease holds now, and to bring back ephemeral keys. Default false. */
+  readonly includesLeased?: boolean;
   /** Whether to restore keys whose lease has ended, without a lease. */
   readonly makePermanent: boolean;
   /** Unless 0, keys whose lease has ended are restored with this TTL. */
@@ -61,16 +66,16 @@ export async function findDifference(
   targetLeases: TargetLeases,
   pairs: AsyncIterable<Pair>,
   changes: ChangeList,
-  { limit, makePermanent, newTtlSeconds, includesJobs }: DifferenceOptions,
+  { limit, makePermanent, newTtlSeconds, includesJobs, includesLeased = false }: DifferenceOptions,
 ): Promise<Difference> {
-  const counts = { create: 0, update: 0, delete: 0, skip: 0 };
+  const counts = { create: 0, update: 0, delete: 0, skip: 0, leased: 0 };
   const leases = { kept: 0, dropped: 0, replaced: 0, disturbed: 0 };
   const ttls = { kept: 0, unknown: 0 };
-  let locks = 0;
   const jobs = { left: 0, written: 0 };
   const shown: Shown[] = [];
   for await (const differing of groupsThatDiffer(pairs)) {
     const fates = await targetLeases.fatesOf(differing.flatMap(({ past }) => past ?? []));
+    const presentFates = await targetLeases.fatesOf(differing.flatMap(({ present }) => present ?? []));
     for (const { key, past, present } of differing) {
       const isJob = isOfJob(past) || isOfJob(present);
       if (isJob && !includesJobs) {
@@ -85,21 +90,22 @@ export async function findDifference(
       const lease = hasEnded ? 0n : (past?.lease ?? 0n);
       const ttlSeconds = hasEnded ? newTtlSeconds : 0;
       if (hasEnded && isBack(past, present, ttlSeconds > 0)) continue;
-      const isFreedLock = !hasEnded && present === null && past !== null && isLock(past);
-      const staysAway = (hasEnded || isFreedLock) && !makePermanent && newTtlSeconds === 0;
-      const action = staysAway ? 'skip' : actionFor(past, present);
+      // A key that becomes held later gets a new revision, so the write's condition protects it.
+      const isHeld = presentFates.get(present?.lease ?? 0n)?.kind === 'granted';
+      const isLeased = isHeld || (fate?.kind === 'granted' && fate.isEphemeral);
+      const staysAway = hasEnded && !makePermanent && newTtlSeconds === 0;
+      const action = isLeased && !includesLeased ? 'leased' : staysAway ? 'skip' : actionFor(past, present);
       counts[action] += 1;
       if (counts[action] <= limit) {
         shown.push({ action, key: Uint8Array.from(key), past: toShown(past), present: toShown(present) });
       }
-      if (staysAway && isFreedLock) locks += 1;
-      if (staysAway && fate?.kind === 'unknown' && !hasOtherLease) ttls.unknown += 1;
-      if (staysAway) continue;
+      if (action === 'skip' && fate?.kind === 'unknown' && !hasOtherLease) ttls.unknown += 1;
+      if (action === 'skip' || action === 'leased') continue;
       if (isJob) jobs.written += 1;
       if (hasEnded) leases[makePermanent ? 'dropped' : 'replaced'] += 1;
       if (lease !== 0n) leases.kept += 1;
       if (endsAtMs > 0) ttls.kept += 1;
-      if (present !== null && present.lease !== 0n) leases.disturbed += 1;
+      if (isLeased) leases.disturbed += 1;
       await changes.add({
         key,
         value: past?.value ?? null,
@@ -110,7 +116,7 @@ export async function findDifference(
       });
     }
   }
-  return { counts, leases, ttls, locks, jobs, shown };
+  return { counts, leases, ttls, jobs, shown };
 }
 
 async function* groupsThatDiffer(pairs: AsyncIterable<Pair>): AsyncGenerator<Pair[], void> {

@@ -94,7 +94,7 @@ export async function findPlans(
     await using plan = await journal.open(path);
     if (!(await isOfThisTimeline(cluster, request.prefix, plan))) continue;
     if (isMeant(plan, to)) {
-      if (asksForMore(request, plan)) throw new UndoError({ code: 'other-options', revision });
+      if (hasOtherRules(request, plan)) throw new UndoError({ code: 'other-options', revision });
       return { resumed: path, reverted: [] };
     }
     if ('atMs' in to) doubt = new UndoError({ code: 'other-time', revision });
@@ -110,8 +110,10 @@ function isMeant({ header: { past, askedText } }: KeptPlan, to: UndoRequest['to'
   return Math.abs(to.atMs - past.askedMs) <= (to.text === askedText ? repetitionMaxMs : 0);
 }
 
-function asksForMore(request: UndoRequest, { header: { rules } }: KeptPlan): boolean {
+/** Whether the request asks for more than the plan does, or does not allow the plan's changes of leased keys. */
+function hasOtherRules(request: UndoRequest, { header: { rules } }: KeptPlan): boolean {
   return (
+    (request.includesLeased === true) !== (rules.includesLeased === true) ||
     (request.makePermanent && !rules.makePermanent) ||
     (request.includesJobs && !rules.includesJobs) ||
     (request.newTtlSeconds !== 0 && request.newTtlSeconds !== rules.newTtlSeconds)

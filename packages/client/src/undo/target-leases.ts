@@ -1,3 +1,4 @@
+import { isEphemeralLease } from '@quorate/protocol';
 import { type Cluster, wallTimeOf, type Entry, hasCode } from './entries.ts';
 import type { TargetState } from './target-state.ts';
 
@@ -7,26 +8,18 @@ export const forgetfulVersion = 4;
 /**
  * What has become of the lease that a key had.
  *
- * - `alive`: the cluster has it. `endsAtMs` is 0 unless it is a TTL.
+ * - `granted`: the cluster has it, and a client may be renewing it.
+ * - `ttl`: the cluster has it, and it only gives keys their TTL.
  * - `forgotten`: it is a TTL that has time left, and only the target state knows it.
  * - `ended`: it has expired or was revoked.
  * - `unknown`: it is gone, and may be a TTL that has time left.
  */
 export type LeaseFate =
-  | { readonly kind: 'alive' | 'forgotten'; readonly endsAtMs: number }
+  | { readonly kind: 'granted'; readonly isEphemeral: boolean }
+  | { readonly kind: 'ttl' | 'forgotten'; readonly endsAtMs: number }
   | { readonly kind: 'ended' | 'unknown' };
 
-/** Whether the entry belongs to a lock or an election. Such a key ends with the id of its lease. */
-export function isLock({ key, lease }: Entry): boolean {
-  return (
-    lease !== 0n &&
-    Buffer.from(key)
-      .toString('latin1')
-      .endsWith(`/${lease.toString(16)}`)
-  );
-}
-
-/** Finds out what has become of the leases of a target state. */
+/** Finds out what has become of the leases of a target state, and of the present keys. */
 export class TargetLeases {
   readonly #cluster: Cluster;
   readonly #target: TargetState;
@@ -39,24 +32,16 @@ export class TargetLeases {
 
   /** Looks up the leases of the entries concurrently. The result is keyed by lease id. */
   async fatesOf(entries: readonly Entry[]): Promise<Map<bigint, LeaseFate>> {
-    const leased = new Map(entries.filter(({ lease }) => lease !== 0n).map((entry) => [entry.lease, entry]));
-    return new Map(
-      await Promise.all([...leased].map(async ([id, entry]) => [id, await this.#fateOf(entry)] as const)),
-    );
+    const ids = [...new Set(entries.map(({ lease }) => lease))].filter((id) => id !== 0n);
+    return new Map(await Promise.all(ids.map(async (id) => [id, await this.#fateOf(id)] as const)));
   }
 
-  async #fateOf(entry: Entry): Promise<LeaseFate> {
-    const { lease } = entry;
+  async #fateOf(lease: bigint): Promise<LeaseFate> {
     const { client, call } = this.#cluster;
     const askedMs = wallTimeOf(this.#cluster);
     const status = await client.leaseStatus(lease, call);
-    if (status !== null) {
-      return {
-        kind: 'alive',
-        endsAtMs: status.forKeys === true ? askedMs + status.remainingSeconds * 1000 : 0,
-      };
-    }
-    if (isLock(entry)) return { kind: 'ended' };
+    if (status?.forKeys === true) return { kind: 'ttl', endsAtMs: askedMs + status.remainingSeconds * 1000 };
+    if (status !== null) return { kind: 'granted', isEphemeral: isEphemeralLease(status) };
     // From version 5 on, the cluster knows the leases of all keys in its history.
     const isInHistory = this.#target.description.source === 'history';
     if (isInHistory && !(await (this.#mayHaveForgotten ??= this.#isForgetful()))) return { kind: 'ended' };

@@ -125,13 +125,13 @@ export class Undo implements AsyncDisposable {
   async #keep(): Promise<void> {
     if (this.kept !== null || !(this.#plan instanceof ChangeList)) return;
     const { cluster, journal, request } = this.#parts;
-    const { prefix, to, makePermanent, newTtlSeconds, includesJobs } = request;
+    const { prefix, to, makePermanent, newTtlSeconds, includesJobs, includesLeased = false } = request;
     const { shown: _, ...difference } = this.preview.difference;
     this.startRevision = await revisionOf(cluster, prefix);
     const header = {
       past: this.preview.past,
       askedText: 'atMs' in to ? (to.text ?? null) : null,
-      rules: { makePermanent, newTtlSeconds, includesJobs },
+      rules: { makePermanent, newTtlSeconds, includesJobs, includesLeased },
       startRevision: this.startRevision,
       difference,
     };
