@@ -39,7 +39,7 @@ const kindsOfVersion3: ReadonlySet<string | undefined> = new Set(['expireLeases'
 /** Commands that only a client of the API causes. */
 const kindsOfClients: ReadonlySet<string | undefined> = new Set(['txn', 'leaseGrant', 'openSession']);
 /** The version that ends an upgrade, unless the operator holds it back for good. */
-export const highestVersion = 7;
+export const highestVersion = 8;
 /** The format of a directory whose cluster version was never raised. */
 const commonFormat = 2;
 
@@ -231,7 +231,7 @@ function versionOf(data: Uint8Array): number {
   );
 }
 
-/** Tells all of version 7. Of earlier versions, it knows only what members and the operator propose below version 6, where no client writes. */
+/** Tells all of version 7, to which version 8 adds no command. Of earlier versions, it knows only what members and the operator propose below version 6, where no client writes. */
 function versionOfBody(body: Command['body']): number {
   if (body?.$case === 'raiseVersion') {
     if (body.raiseVersion.historyStart !== undefined) return Math.max(body.raiseVersion.version, 5);

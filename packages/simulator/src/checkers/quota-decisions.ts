@@ -14,7 +14,7 @@ export type QuotaFigures = {
   refusals: number;
   /** The writes that took space under the alarm NOSPACE. */
   reserveWrites: number;
-  /** The raises to version 7 under that alarm. */
+  /** The raises of the cluster version under that alarm. */
   raisesWhileFull: number;
 };
 
@@ -50,13 +50,14 @@ export class QuotaDecisions {
     const isFull = this.#store.alarms().some(({ alarm }) => alarm === AlarmType.NOSPACE);
     if (!isFull && this.#model.size === 0 && body.$case !== 'quotaChange') return execute();
     const before = this.#state;
-    const hasReserve = this.#store.versions.clusterVersion >= 7;
+    const { clusterVersion } = this.#store.versions;
+    const hasReserve = clusterVersion >= 7;
     const isCounting = this.#store.quotas.uncounted.size > 0;
     const outcome = execute();
     const code = outcome?.ok === false ? outcome.error.code : null;
     const hasChanged = this.#store.revision > before.revision;
     if (hasChanged && isCounting) this.figures.writesWhileCounting += 1;
-    if (isFull && !hasReserve && this.#store.versions.clusterVersion >= 7) this.figures.raisesWhileFull += 1;
+    if (isFull && this.#store.versions.clusterVersion > clusterVersion) this.figures.raisesWhileFull += 1;
     if (!isRetry && (code === null || code === 'no-space' || code === 'quota-exceeded')) {
       const halves = isFull && !command.isAcknowledged ? reserveOf(before.records, body) : null;
       const lacksSpace = halves !== null && (halves === 0 || !hasReserve);

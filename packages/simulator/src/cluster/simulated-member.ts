@@ -519,7 +519,8 @@ function joiningOf(origin: Origin) {
 function versionPolicyOf({ versions }: ClusterPlan, release: Release): VersionPolicy {
   if (versions === undefined) return defaultVersionPolicy;
   const max = release === 'old' ? versions.old : defaultVersionPolicy.max;
-  return { max, isHeld: release === 'held' || versions.isHeld === true, delayMs: versions.delayMs };
+  const isHeld = release === 'held' || (release === 'new' && versions.isHeld === true);
+  return { max, isHeld, delayMs: versions.delayMs };
 }
 
 function healthOf({ health }: ClusterPlan, host: number): MemberOptions['health'] {

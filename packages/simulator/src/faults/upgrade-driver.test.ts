@@ -35,12 +35,12 @@ function release(atMs: number, target: number, to: Release): Fault {
 
 test('some seeds start on each earlier format, and most at the highest version', () => {
   const olds = Array.from({ length: 200 }, (_, seed) => drawPlan(seed, {}).versions?.old);
-  assert.deepEqual(new Set(olds), new Set([1, 3, 4, 5, 6, undefined]));
+  assert.deepEqual(new Set(olds), new Set([1, 3, 4, 5, 6, 7, undefined]));
   assert(olds.filter((old) => old === undefined).length > 140);
 });
 
 test('the clients of a new cluster write in sessions', async () => {
-  assert.match(await traceOf(null, []), /the cluster has version 7[^]*c0 .*session and sequence/);
+  assert.match(await traceOf(null, []), /the cluster has version 8[^]*c0 .*session and sequence/);
 });
 
 test('no client is served before the raise, which follows a rollback and the last upgrade, despite a hold', async () => {

@@ -125,7 +125,8 @@ export class UpgradeDriver {
   }
 
   get #isMarked(): boolean {
-    const version = this.#plan.versions?.isHeld === true ? servedVersionMin : highestVersion;
+    const { versions } = this.#plan;
+    const version = versions?.isHeld === true ? Math.max(versions.old, servedVersionMin) : highestVersion;
     return this.#cluster.usable.every(({ replica }) => replica?.directory.formatVersion === version);
   }
 

@@ -51,7 +51,7 @@ test('the fixed seeds draw everything between them', () => {
       'lost log',
       'version 4',
       'version 6',
-      'held version',
+      'version 7',
     ],
   ].flat();
   const together = [
@@ -68,7 +68,10 @@ test('the fixed seeds draw everything between them', () => {
       'sqlite',
       'lmdb',
       'version 6',
+      'version 7',
     ].map((trait) => ['quotas', trait]),
+    ['held version', 'version 6'],
+    ['held version', 'version 7'],
     ['services', 'release'],
     ['services', 'nilext'],
     ['http', 'users'],

@@ -1,3 +1,4 @@
+import { clusterVersionMax } from '@quorate/kv';
 import type { RandomStream } from '@quorate/raft/testing';
 import { servedVersionMin } from '@quorate/replica';
 import type { FaultSetting } from './draw-faults.ts';
@@ -32,11 +33,8 @@ export function drawVersions(
     delayMs: Math.ceil(durationMs * random.pick([0.01, 0.04, 0.12])),
     joining: Array.from({ length: hostsMax }, () => random.pick(['old', 'old', 'new', 'held'] as const)),
   };
-  return {
-    ...plan,
-    ...(random.chance(servingChance) && { old: servedVersionMin }),
-    isHeld: random.chance(heldChance),
-  };
+  const [serves, isHeld] = [random.chance(servingChance), random.chance(heldChance)];
+  return { ...plan, ...(serves && { old: random.between(servedVersionMin, clusterVersionMax - 1) }), isHeld };
 }
 
 /**

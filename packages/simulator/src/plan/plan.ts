@@ -141,7 +141,7 @@ export type VersionPlan = {
   readonly old: number;
   /** See `VersionPolicy`. */
   readonly delayMs: number;
-  /** Whether all upgraded members hold the raise back for good, so that the cluster stays at `servedVersionMin`. */
+  /** Whether all upgraded members hold the raise back for good, so that the cluster stays at `old`, or at `servedVersionMin` if that is higher. */
   readonly isHeld?: boolean;
   /** By host, the release with which an added member starts. */
   readonly joining: readonly Release[];
