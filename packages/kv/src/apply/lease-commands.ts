@@ -1,12 +1,15 @@
-import type {
-  CheckpointLeases,
-  ExpireLeases,
-  LeaseGrantRequest,
-  LeaseGrantResponse,
-  LeaseRevokeResponse,
-  PutResponse,
-  PutWithTtl,
-  RevokeLease,
+import {
+  type Author,
+  type CheckpointLeases,
+  ephemeralKeysVersion,
+  ephemeralTtlMaxSeconds,
+  type ExpireLeases,
+  type LeaseGrantRequest,
+  type LeaseGrantResponse,
+  type LeaseRevokeResponse,
+  type PutResponse,
+  type PutWithTtl,
+  type RevokeLease,
 } from '@quorate/protocol';
 import type { CommandAnswer } from './command-answer.ts';
 import type { Lease } from '../leases/lease-table.ts';
@@ -19,8 +22,15 @@ import type { VersionedMap } from '../mvcc/versioned-map.ts';
 import { checkPutTo, executePut } from './write.ts';
 
 /** Throws `lease-exists`. */
-export function executeGrant(map: VersionedMap, { ID, TTL, forKeys }: LeaseGrantRequest): LeaseGrantResponse {
-  map.leases.grant(ID, TTL, forKeys === true ? 'shared' : 'holder');
+export function executeGrant(
+  map: VersionedMap,
+  { ID, TTL, forKeys }: LeaseGrantRequest,
+  author: Author | null,
+  clusterVersion: number,
+): LeaseGrantResponse {
+  const recordsUser = clusterVersion >= ephemeralKeysVersion && TTL > ephemeralTtlMaxSeconds;
+  const user = recordsUser ? (author?.user ?? '') : undefined;
+  map.leases.grant(ID, TTL, forKeys === true ? 'shared' : 'holder', user);
   return { header: responseHeader(map.revision), ID, TTL, error: '' };
 }
 

@@ -30,12 +30,13 @@ export function stateDigest(
   }
   const sorted = [...members].toSorted(([a], [b]) => (a < b ? -1 : 1));
   hash.update(JSON.stringify(sorted.map(([id, attributes]) => [id.toString(16), attributes])));
-  for (const { id, ttlSeconds, remainingMs, endDateMs, formerEndDateMs, isShared } of [
+  for (const { id, ttlSeconds, remainingMs, endDateMs, formerEndDateMs, isShared, user } of [
     ...map.leases.all(),
   ].sort((a, b) => (a.id < b.id ? -1 : 1))) {
     hash.update(`lease ${id},${ttlSeconds},${remainingMs};`);
     if (endDateMs !== undefined) hash.update(`until ${endDateMs},${isShared};`);
     if (formerEndDateMs !== undefined) hash.update(`formerly ${formerEndDateMs};`);
+    if (user !== undefined) hash.update(`of ${JSON.stringify(user)};`);
   }
   hash.update(JSON.stringify(alarms.map(({ memberID, alarm }) => [memberID.toString(16), alarm])));
   for (const { name, content } of [...facts, ...map.leases.emptied.facts()])

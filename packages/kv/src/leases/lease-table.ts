@@ -3,6 +3,7 @@ import { ChangedMetadata, invalidMetadata, type MetadataChanges } from '../engin
 import type { Fact } from '../engine/engine.ts';
 import type { Key } from '../key-range.ts';
 import { EmptiedLeases } from './emptied-leases.ts';
+import { KeylessLeases } from './keyless-leases.ts';
 import { ShardedMap } from './sharded-map.ts';
 import { StoreError } from '../store-error.ts';
 
@@ -29,6 +30,11 @@ export type Lease = {
    * outlives its last key for a while.
    */
   readonly isShared?: boolean;
+  /**
+   * The user who asked for the lease, or '' without a login. Only a lease of more than 300 seconds from a `leaseGrant`
+   * has one, from cluster version 8 on.
+   */
+  readonly user?: string | undefined;
   /** The keys that are deleted when the lease ends, in no order. */
   readonly keys: ReadonlySet<Key>;
   /** How many keys were ever attached, and the most recent of those keys. */
@@ -40,6 +46,7 @@ type MutableLease = Lease & {
   remainingMs: number;
   endDateMs: number | undefined;
   formerEndDateMs: number | undefined;
+  user: string | undefined;
   readonly keys: Set<Key>;
   attachments: number;
   lastAttached: Key[];
@@ -62,6 +69,12 @@ const entryPrefix = 'lease/';
 const contentBytes = 2 * 8;
 const wallClockContentBytes = 3 * 8 + 1;
 const redatedContentBytes = wallClockContentBytes + 8;
+/**
+ * An entry with a user starts with this byte, the length of the name in two bytes, and the name. Any other entry starts
+ * with 0, which is the lowest byte of every TTL as a double.
+ */
+const userMark = 1;
+const userHeaderBytes = 3;
 /** A shared lease without keys waits at least this long for one. */
 const sharedMinMs = 60_000;
 /**
@@ -89,6 +102,7 @@ type LeaseEnds = {
  */
 export class LeaseTable {
   readonly emptied = new EmptiedLeases();
+  readonly keyless = new KeylessLeases();
   readonly #leases = new Map<bigint, MutableLease>();
   readonly #owners = new ShardedMap<MutableLease>();
   #attachedKeys = 0;
@@ -151,6 +165,7 @@ export class LeaseTable {
       if (name.startsWith(entryPrefix)) {
         const lease = decodeLease(name, content);
         this.#leases.set(lease.id, lease);
+        this.keyless.change(lease, 1);
       }
     }
   }
@@ -159,7 +174,12 @@ export class LeaseTable {
    * A lease for one `key` or for `shared` use by keys is a wall-clock lease if its command has a wall-clock time. Throws
    * `lease-exists`.
    */
-  grant(id: bigint, ttlSeconds: number, purpose: 'holder' | 'key' | 'shared' = 'holder'): void {
+  grant(
+    id: bigint,
+    ttlSeconds: number,
+    purpose: 'holder' | 'key' | 'shared' = 'holder',
+    user?: string,
+  ): void {
     assert(id !== 0n, 'the id of a lease is chosen before it is granted');
     assert(Number.isSafeInteger(ttlSeconds) && ttlSeconds > 0, 'a lease lives for a while');
     if (this.exists(id)) {
@@ -171,6 +191,8 @@ export class LeaseTable {
       purpose === 'holder' || this.#dateMs === undefined
         ? newLease(id, ttlSeconds, ttlMs)
         : newLease(id, ttlSeconds, ttlMs, this.#dateMs + ttlMs, purpose === 'shared');
+    lease.user = user;
+    this.keyless.change(lease, 1);
     this.#leases.set(id, lease);
     this.#remember(lease);
     ((this.#ends ??= { endedLeases: [] }).grantedLeases ??= []).push(id);
@@ -194,6 +216,7 @@ export class LeaseTable {
     const lease = this.#leases.get(id);
     assert(lease !== undefined && lease.keys.size === 0, 'a lease ends after its keys');
     this.#leases.delete(id);
+    this.keyless.change(lease, -1);
     this.#withoutKeys.delete(lease);
     this.#changed.remove(entryName(id));
     (this.#ends ??= { endedLeases: [] }).endedLeases.push(id);
@@ -239,7 +262,9 @@ export class LeaseTable {
       lease.endDateMs = this.#dateMs + lease.remainingMs;
       lease.formerEndDateMs = formerMs > lease.endDateMs ? formerMs : undefined;
     }
-    const awaitsKeys = lease.isShared === true && ttlMs - remainingMs < sharedMinMs;
+    // A lease with a user stays: emptied leases count for nobody, so grants alone could fill the store with them.
+    const awaitsKeys =
+      lease.isShared === true && (lease.user !== undefined || ttlMs - remainingMs < sharedMinMs);
     if (lease.endDateMs !== undefined && lease.keys.size === 0 && !awaitsKeys)
       this.#removeEmptied(lease, revision);
     else this.#remember(lease);
@@ -252,12 +277,14 @@ export class LeaseTable {
     if (owner === lease) return;
     if (owner !== undefined) {
       owner.keys.delete(key);
+      if (owner.keys.size === 0) this.keyless.change(owner, 1);
       const endsWithKeys = owner.endDateMs !== undefined && (owner.isShared !== true || this.#keepsEmptied);
       if (endsWithKeys && owner.keys.size === 0) this.#withoutKeys.add(owner);
       this.#owners.delete(key);
       this.#attachedKeys -= 1;
     }
     if (lease !== undefined) {
+      if (lease.keys.size === 0) this.keyless.change(lease, -1);
       lease.keys.add(key);
       this.#withoutKeys.delete(lease);
       lease.attachments += 1;
@@ -305,7 +332,8 @@ export class LeaseTable {
   }
 
   #remember(lease: Lease): void {
-    this.#changed.set(entryName(lease.id), encodeLease(lease));
+    const times = encodeTimes(lease);
+    this.#changed.set(entryName(lease.id), lease.user === undefined ? times : withUser(lease.user, times));
   }
 }
 
@@ -323,6 +351,7 @@ function newLease(
     endDateMs,
     formerEndDateMs: undefined,
     isShared,
+    user: undefined,
     keys: new Set(),
     attachments: 0,
     lastAttached: [],
@@ -333,7 +362,16 @@ function entryName(id: bigint): string {
   return `${entryPrefix}${BigInt.asUintN(64, id).toString(16)}`;
 }
 
-function encodeLease({ ttlSeconds, remainingMs, endDateMs, formerEndDateMs, isShared }: Lease): Uint8Array {
+function withUser(user: string, times: Uint8Array): Uint8Array {
+  const name = Buffer.from(user);
+  const content = new Uint8Array(userHeaderBytes + name.length + times.length);
+  content.set([userMark, name.length & 0xff, name.length >> 8]);
+  content.set(name, userHeaderBytes);
+  content.set(times, userHeaderBytes + name.length);
+  return content;
+}
+
+function encodeTimes({ ttlSeconds, remainingMs, endDateMs, formerEndDateMs, isShared }: Lease): Uint8Array {
   const wallClockBytes = formerEndDateMs === undefined ? wallClockContentBytes : redatedContentBytes;
   const content = new Uint8Array(endDateMs === undefined ? contentBytes : wallClockBytes);
   const view = new DataView(content.buffer);
@@ -348,6 +386,14 @@ function encodeLease({ ttlSeconds, remainingMs, endDateMs, formerEndDateMs, isSh
 }
 
 function decodeLease(name: string, content: Uint8Array): MutableLease {
+  if (content[0] !== userMark) return decodeTimes(name, content);
+  const timesAt = userHeaderBytes + (content[1] ?? 0) + ((content[2] ?? 0) << 8);
+  const lease = decodeTimes(name, content.subarray(timesAt));
+  lease.user = Buffer.from(content.subarray(userHeaderBytes, timesAt)).toString();
+  return lease;
+}
+
+function decodeTimes(name: string, content: Uint8Array): MutableLease {
   const digits = name.slice(entryPrefix.length);
   const isRedated = content.length === redatedContentBytes;
   const usesWallClock = isRedated || content.length === wallClockContentBytes;

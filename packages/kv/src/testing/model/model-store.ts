@@ -32,6 +32,8 @@ import { changesKeyTwice } from './transaction-rules.ts';
  */
 export class ModelStore {
   readonly leases = new Map<bigint, { ttlSeconds: number; remainingMs: number }>();
+  /** The users of the leases that record one. */
+  readonly leaseUsers = new Map<bigint, string>();
   /** The leases that only carry the time to live of keys. */
   readonly wallClockEnds = new Map<bigint, { endDateMs: number; isShared: boolean }>();
   /**
@@ -106,12 +108,12 @@ export class ModelStore {
       return { $case: 'putMany', outcomes };
     }
     const refusal = this.auth.refusalOf(body, author, (lease) => this.keysOf(lease));
-    const run = (): ModelOutcome => outcomeOf(() => this.#run(body));
+    const run = (): ModelOutcome => outcomeOf(() => this.#run(body, author));
     return session === undefined ? (refusal ?? run()) : this.#sessions.once(session, refusal, run);
   }
 
   /** Throws the StoreError with which a command is refused. All entries of the log have the term 1. */
-  #run(body: CommandBody, term = 1): ModelReply {
+  #run(body: CommandBody, author: Author | undefined, term = 1): ModelReply {
     switch (body.$case) {
       case 'put':
         checkPut(body.put);
@@ -134,6 +136,7 @@ export class ModelStore {
         if (TTL > 9e9) throw new StoreError('lease-ttl-too-large');
         this.#checkSpace(body);
         this.#grant(ID, TTL);
+        if (this.#version >= 8 && TTL > 300) this.leaseUsers.set(ID, author?.user ?? '');
         if (body.leaseGrant.forKeys === true) this.#setEndTime(ID, TTL * 1000, true);
         return { $case: 'leaseGrant', leaseGrant: { header: this.#header(), ID, TTL, error: '' } };
       }
@@ -343,6 +346,7 @@ export class ModelStore {
     const end = this.wallClockEnds.get(id);
     if (end === undefined) return;
     this.#setEndTime(id, lease.remainingMs, end.isShared);
+    if (this.leaseUsers.has(id)) return;
     if (this.keysOf(id).length === 0 && remainingMs <= (lease.ttlSeconds - 60) * 1000) this.#empty(id);
   }
 
@@ -353,6 +357,7 @@ export class ModelStore {
 
   #revoke(id: bigint): void {
     this.wallClockEnds.delete(id);
+    this.leaseUsers.delete(id);
     if (!this.leases.delete(id)) throw new StoreError('lease-not-found');
     const { records } = this.#state;
     const left = records.filter(({ lease }) => lease !== id);
