@@ -2,13 +2,13 @@ import { existsSync } from 'node:fs';
 import { BackupError, BucketError } from '@quorate/backup';
 import { fileWarnings, limitWarnings } from '@quorate/backup/files';
 import { bumpRevisionMax, type ReplayObserver } from '@quorate/backup/reader';
-import { openSource } from '@quorate/backup/source';
+import { openSource, type Source } from '@quorate/backup/source';
 import { describeArgument, OptionNames } from '@quorate/client';
 import { EngineError, SnapshotError } from '@quorate/kv';
 import { advice, type Wording } from '@quorate/text';
 import { ServerError } from '@quorate/server';
-import { ConfigurationError } from '@quorate/server/configuration';
-import { type RestoredBackup, restore } from '@quorate/server/restore';
+import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
+import { describeRevocation, type RestoredBackup, restore } from '@quorate/server/restore';
 import { StorageError } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { checkOptions } from './check-options.ts';
@@ -17,7 +17,7 @@ import type { OpenMemberOptions, RestoreOptions } from './member-options.ts';
 import { OptionWords } from './option-words.ts';
 
 const names = new OptionNames<RestoreOptions>(
-  { file: true, bumpRevision: true },
+  { file: true, bumpRevision: true, wait: true },
   { spellings: { file: ['path', 'from', 'backup', 'snapshot'], bumpRevision: ['bump', 'revision'] } },
 );
 
@@ -32,12 +32,10 @@ export async function restoreDirectory(
   if (message !== null) throw new ConfigurationError([{ source: null, message }]);
   const configuration = configure(options, { isForRestore: true });
   try {
-    const { file: path, bumpRevision } = backup;
+    const { file: path } = backup;
     await using source = await openSource({ fileSystem: new NodeFileSystem(), path }, observerFor(options));
     const warn = warnerFor(options);
-    const restored = await restore(source, configuration, { bumpRevision, warn });
-    if (bumpRevision === undefined) warn(describeDefaultBump(restored));
-    const { etcd } = restored;
+    const { etcd } = await restoreSource(source, configuration, options, backup);
     for (const warning of etcd === undefined ? [] : [...fileWarnings(etcd), ...limitWarnings(etcd)])
       warn(advice`${path}: ${warning}`);
   } catch (error) {
@@ -45,8 +43,23 @@ export async function restoreDirectory(
   }
 }
 
+/** Restores, and tells the program in warnings what it has not asked for. */
+export async function restoreSource(
+  source: Source,
+  configuration: ServerConfiguration,
+  options: OpenMemberOptions,
+  { bumpRevision, wait }: Omit<RestoreOptions, 'file'>,
+): Promise<RestoredBackup> {
+  const warn = warnerFor(options);
+  const waiting = { wait, onWaiting: warn, signal: options.signal };
+  const restored = await restore(source, configuration, { bumpRevision, warn, ...waiting });
+  if (bumpRevision === undefined) warn(describeDefaultBump(restored));
+  if (restored.revoked.leases > 0) warn(describeRevocation(restored.revoked).trimStart());
+  return restored;
+}
+
 /** What a restore says if the program has not chosen its bump. */
-export function describeDefaultBump({ bumpRevision }: RestoredBackup): string {
+function describeDefaultBump({ bumpRevision }: RestoredBackup): string {
   return `the restore raised the revision by ${bumpRevision}, so that no fencing token is reused. That has compacted the history. If no write was lost, bumpRevision: 0 keeps revisions and history`;
 }
 
@@ -63,11 +76,12 @@ function valueProblem(backup: Partial<RestoreOptions> | undefined): string | nul
   if (typeof backup?.file !== 'string')
     return "restoreMember needs a second argument such as { file: 'backup.snapshot' }";
   if (!existsSync(backup.file)) return `there is no backup ${backup.file}`;
-  return bumpProblem(backup.bumpRevision);
+  return bumpProblem(backup);
 }
 
-/** The message for a `bumpRevision` that is not valid, or null. */
-export function bumpProblem(bumpRevision = 0): string | null {
+/** The message for a `bumpRevision` or a `wait` that is not valid, or null. */
+export function bumpProblem({ bumpRevision = 0, wait = true }: Omit<RestoreOptions, 'file'>): string | null {
+  if (typeof wait !== 'boolean') return `wait must be true or false, got ${describeArgument(wait)}`;
   if (Number.isSafeInteger(bumpRevision) && bumpRevision >= 0 && bumpRevision <= bumpRevisionMax) return null;
   return `bumpRevision must be a non-negative integer of at most ${bumpRevisionMax}, got ${describeArgument(bumpRevision)}`;
 }

@@ -145,6 +145,12 @@ export type RestoreOptions = {
    * required for etcd's data, and for one member whose clock is past 2057.
    */
   readonly bumpRevision?: number;
+  /**
+   * A bump revokes all granted leases of up to 300 seconds, and so removes ephemeral keys such as locks. Their owners
+   * may still be working, so the restore resolves only when the longest of those TTLs has passed. Give `false` only if
+   * the old cluster has been down that long. Default: true.
+   */
+  readonly wait?: boolean;
 };
 
 /**
@@ -169,6 +175,8 @@ export type BackupMoment = {
   readonly chain?: string;
   /** Raises the restored store's revision by at least this number. See `bumpRevision` in `RestoreOptions`. */
   readonly bumpRevision?: number;
+  /** Whether to wait for the owners of revoked locks. See `wait` in `RestoreOptions`. Default: true. */
+  readonly wait?: boolean;
 };
 
 /** Like `BackupMoment`, but `at` may also be a string. */

@@ -4,16 +4,24 @@ import type { Target } from '@quorate/backup/reader';
 import { openSource } from '@quorate/backup/source';
 import { describeArgument, OptionNames } from '@quorate/client';
 import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
-import { restore } from '@quorate/server/restore';
 import { checkOptions } from './check-options.ts';
-import { bumpProblem, describeDefaultBump, observerFor, toServerError, warnerFor } from './member-backup.ts';
+import { bumpProblem, observerFor, restoreSource, toServerError, warnerFor } from './member-backup.ts';
 import { configure } from './member-configuration.ts';
 import type { OpenMemberOptions, RestoredMoment, WantedMoment } from './member-options.ts';
 import { timeOf } from './moment-time.ts';
 import { OptionWords } from './option-words.ts';
 
 const names = new OptionNames<WantedMoment>(
-  { url: true, at: true, revision: true, index: true, cluster: true, chain: true, bumpRevision: true },
+  {
+    url: true,
+    at: true,
+    revision: true,
+    index: true,
+    cluster: true,
+    chain: true,
+    bumpRevision: true,
+    wait: true,
+  },
   { spellings: { at: ['time'], bumpRevision: ['bump'] } },
 );
 
@@ -45,9 +53,7 @@ export async function restoreFromUrl(
     assert(source.kind === 'moment');
     const { moment } = source;
     const warn = warnerFor(options);
-    const restored = await restore(source, configuration, { bumpRevision, warn });
-    if (bumpRevision === undefined) warn(describeDefaultBump(restored));
-    const { revision } = restored;
+    const { revision } = await restoreSource(source, configuration, options, backup);
     if (bumpRevision === 0 && moment.point.index === moment.chain.spans.at(-1)?.end.index) {
       warn(
         `the backup ends at revision ${revision}. If the cluster took writes later, restore without bumpRevision: 0, or their fencing tokens are reused`,
@@ -86,7 +92,7 @@ function targetOf({ at, revision, index }: WantedMoment): Target {
 }
 
 function valueProblem(backup: Partial<WantedMoment> | undefined): string | null {
-  const { url, at, revision, index, cluster, bumpRevision } = backup ?? {};
+  const { url, at, revision, index, cluster } = backup ?? {};
   if (!(url instanceof URL) && (typeof url !== 'string' || url === '')) {
     return "restoreMemberAt needs a second argument such as { url: 's3://bucket/prefix' }";
   }
@@ -100,5 +106,5 @@ function valueProblem(backup: Partial<WantedMoment> | undefined): string | null 
     if (!Number.isSafeInteger(value) || value < 0)
       return `${name} must be a non-negative integer, got ${describeArgument(value)}`;
   }
-  return bumpProblem(bumpRevision);
+  return bumpProblem(backup ?? {});
 }

@@ -12,10 +12,12 @@ export { type Key, type KeyRange, toBytes, toKey, toKeyRange } from './key-range
 export { isUnbounded } from './reads/range-request.ts';
 export type { Lease } from './leases/lease-table.ts';
 export * from './snapshot/snapshot-error.ts';
+export type { Revocation } from './snapshot/ephemeral-leases.ts';
 export {
   type Restoration,
   restoredContent,
   revisionOfSnapshot,
+  revocationOfSnapshot,
   type SnapshotSummary,
   summarizeSnapshot,
 } from './snapshot/snapshot-restoration.ts';

@@ -74,6 +74,7 @@ export type { Joined, StartLimits, StartOutcome, StartSettings } from './members
 export type { MachineTime, RenewalFile } from './options/renewal-file.ts';
 export { readHeldWrites } from './nilext/read-held-writes.ts';
 export { sleep } from './pause.ts';
+export { type OwnerWaitOptions, waitForOwners } from './wait-for-owners.ts';
 export { sourcesOf } from './sources-of.ts';
 export {
   areOfOtherTimelines,

@@ -17,7 +17,7 @@ import {
   comparisonToJson,
   describeComparison,
 } from '../position/position.ts';
-import { bumpDescription } from '../snapshot/bump-option.ts';
+import { bumpDescription, noWaitDescription, waitNotice } from '../snapshot/bump-option.ts';
 import { parseBump } from '../snapshot/parse-bump.ts';
 
 type RecoverOptions = CompareOptions & {
@@ -25,6 +25,7 @@ type RecoverOptions = CompareOptions & {
   readonly dataDir: string;
   readonly peerUrl?: string;
   readonly bumpRevision?: string;
+  readonly wait?: boolean;
   readonly yes?: boolean;
   readonly json?: boolean;
 };
@@ -37,7 +38,9 @@ Acknowledged writes that this member does not have are lost. Writes that were ne
 
 The command changes the data directory, and asks before it does so. It needs room there for two more copies of the data. The member keeps its name and its keys. The cluster gets a new id, so that it refuses members of the old cluster that come back.
 
-The revision rises to a number that grows with the clock, so that the revisions and fencing tokens of lost writes and of earlier recoveries are not reused. That compacts the history, so the command first saves a snapshot that has it. If no write is lost, as when all hosts have new addresses, --bump-revision 0 keeps revisions and history.`;
+The revision rises to a number that grows with the clock, so that the revisions and fencing tokens of lost writes and of earlier recoveries are not reused. That compacts the history, so the command first saves a snapshot that has it. If no write is lost, as when all hosts have new addresses, --bump-revision 0 keeps revisions and history.
+
+A bump also revokes all granted leases of up to 300 seconds, and so removes ephemeral keys such as locks. Their owners may still be working, so the command ends only when the longest of those TTLs has passed. If it is interrupted, run it again.`;
 
 /** `quorate recover` */
 export function addRecover(program: Command, cli: Invocation): void {
@@ -49,6 +52,7 @@ export function addRecover(program: Command, cli: Invocation): void {
     .requiredOption('--data-dir <dir>', 'the data directory of the surviving member')
     .option('--peer-url <url>', 'the new peer URL of the member, if its host has a new address')
     .option('--bump-revision <n>', bumpDescription)
+    .option('--no-wait', noWaitDescription)
     .option(
       '--backup-url <url>',
       'compare the member with this continuous backup, and bump above its revisions',
@@ -73,6 +77,9 @@ async function recover(options: RecoverOptions, cli: Invocation): Promise<void> 
     fileSystem: new HostAwareFileSystem(),
     path,
     bumpRevision,
+    wait: options.wait,
+    onWaiting: (reason) => report({}, waitNotice(reason)),
+    signal: context.signal,
     logger: { info: report, warn: report },
     peerUrls: options.peerUrl === undefined ? undefined : [options.peerUrl],
     random: { integer: (bound) => Math.floor(Math.random() * bound) },

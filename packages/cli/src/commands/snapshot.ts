@@ -5,7 +5,7 @@ import type { Invocation, JsonOption } from '../invocation.ts';
 import type { ConvertOptions } from '../snapshot/convert-snapshot.ts';
 import type { RestoreOptions } from '../snapshot/restore-snapshot.ts';
 import type { SaveOptions } from '../snapshot/save-snapshot.ts';
-import { bumpDescription } from '../snapshot/bump-option.ts';
+import { bumpDescription, noWaitDescription } from '../snapshot/bump-option.ts';
 
 const saveDescription = `Saves the data of one member to FILE, while the cluster keeps running.
 
@@ -31,7 +31,9 @@ Restore one member, with the --initial-cluster of the whole cluster. Start it wi
 
 You can also restore the same file for every member, with the same --initial-cluster, --initial-cluster-token and --bump-revision, but with a different --name. Then no member has to fetch the data.
 
-The restore raises the revision, so that the revisions and fencing tokens of lost writes are not reused: for a cluster of one member to a number that grows with the clock, and otherwise by 1,000,000,000. That compacts the history. If the old cluster took no write after the snapshot, as in a move, --bump-revision 0 keeps revisions and history. For etcd's data you must give the flag: 0 for a move, and 1000000000 otherwise.`;
+The restore raises the revision, so that the revisions and fencing tokens of lost writes are not reused: for a cluster of one member to a number that grows with the clock, and otherwise by 1,000,000,000. That compacts the history. If the old cluster took no write after the snapshot, as in a move, --bump-revision 0 keeps revisions and history. For etcd's data you must give the flag: 0 for a move, and 1000000000 otherwise.
+
+A bump also revokes all granted leases of up to 300 seconds, and so removes ephemeral keys such as locks. Their owners may still be working, so the command ends only when the longest of those TTLs has passed.`;
 
 function formatOption(description: string): Option {
   return new Option('--format <format>', description).choices(['quorate', 'etcd']);
@@ -85,6 +87,7 @@ export function declareRestore(command: Command, cli: Invocation): void {
     .option('--initial-cluster-token <token>', 'a word that makes the ids of the new cluster unique')
     .option('--initial-advertise-peer-urls <url>', 'the URL at which other members reach this one')
     .option('--bump-revision <n>', bumpDescription)
+    .option('--no-wait', noWaitDescription)
     .option('--mark-compacted', 'has no effect: a bump implies it (for compatibility with etcdutl)')
     .option('--json', 'print JSON');
   // The server reads its other flags itself, and reports unknown ones.

@@ -30,6 +30,7 @@ export type Reading = {
   readonly source: Source;
   readonly target: Target;
   readonly line: ProgressLine;
+  readonly signal: AbortSignal;
   /** Prints a warning, and adds it to `warnings`. */
   readonly warn: (message: string) => void;
   readonly warnings: readonly string[];
@@ -64,7 +65,7 @@ export function readSource<Result>(
     if (source.kind === 'snapshot' && source.name !== resolve(context.directory, name)) {
       context.stderr.write(`The newest snapshot in ${name} is ${basename(source.name)}.\n`);
     }
-    return await work({ source, target, line, warn, warnings });
+    return await work({ source, target, line, signal, warn, warnings });
   });
 }
 

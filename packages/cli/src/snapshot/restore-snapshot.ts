@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { type Moment, optionsFor, type Target } from '@quorate/backup/reader';
 import type { Wording } from '@quorate/text';
 import type { ParsedConfiguration } from '@quorate/server/configuration';
-import { restore } from '@quorate/server/restore';
+import { describeRevocation, restore } from '@quorate/server/restore';
 import type { SourceOptions } from '../backup/backup-options.ts';
 import { backupFlags } from '../backup/open-reader.ts';
 import { formatTime } from '../backup/parse-time.ts';
@@ -11,6 +11,7 @@ import type { Context } from '../context.ts';
 import { counted, formatId } from '../format/units.ts';
 import type { Invocation } from '../invocation.ts';
 import { flagsOf, readConfiguration } from '../serve/read-configuration.ts';
+import { waitNotice } from './bump-option.ts';
 import { parseBump } from './parse-bump.ts';
 import { describeEtcdData, warnAbout } from './etcd-source.ts';
 import { isUrl, readSource } from './read-source.ts';
@@ -23,6 +24,7 @@ export type RestoreOptions = SourceOptions & {
   readonly initialClusterToken?: string;
   readonly initialAdvertisePeerUrls?: string;
   readonly bumpRevision?: string;
+  readonly wait?: boolean;
   readonly markCompacted?: boolean;
 };
 
@@ -47,15 +49,20 @@ export async function restoreSnapshot(
     const warn = (message: Wording): void => reading.warn(String(message));
     for (const doubt of doubts) warn(doubt);
     const member = { ...configuration, dataDir: resolve(context.directory, dataDir) };
+    const onWaiting = (reason: Wording): void => {
+      reading.line.clear();
+      context.stderr.write(`${waitNotice(reason)}\n`);
+    };
+    const waiting = { wait: options.wait, onWaiting, signal: reading.signal };
     return {
       ...reading,
-      restored: await restore(reading.source, member, { bumpRevision: wantedBump, warn }),
+      restored: await restore(reading.source, member, { bumpRevision: wantedBump, warn, ...waiting }),
     };
   });
   const { keys, revision, etcd, bumpRevision, raisedBump } = restored;
   const clusterId = formatId(restored.clusterId);
   const json = { ...restored, clusterId, dataDir, warnings };
-  const done = `restored ${counted(keys, 'key')} at revision ${revision} to ${dataDir}, for member ${configuration.name} of cluster ${clusterId}.\n${describeBump(bumpRevision, raisedBump !== undefined)}`;
+  const done = `restored ${counted(keys, 'key')} at revision ${revision} to ${dataDir}, for member ${configuration.name} of cluster ${clusterId}.\n${describeBump(bumpRevision, raisedBump !== undefined)}${describeRevocation(restored.revoked)}`;
   const isAlone = members.length === 1 && discovery === null;
   if (source.kind === 'moment') {
     const { lines, ...facts } = describeMoment(source.moment, target, revision - bumpRevision);

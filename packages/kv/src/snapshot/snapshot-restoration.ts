@@ -1,8 +1,10 @@
+import assert from 'node:assert/strict';
 import { staleReportsEntryName } from '../cluster/alarm-table.ts';
 import { termsEntryName } from '../cluster/term-table.ts';
 import type { Fact, PositionedRecord } from '../engine/engine.ts';
 import type { Key } from '../key-range.ts';
 import { decodeHeader } from '../mvcc/record.ts';
+import { EphemeralLeases, type Revocation } from './ephemeral-leases.ts';
 import { SnapshotDecoder } from './snapshot-decoder.ts';
 import {
   endChunk,
@@ -39,7 +41,10 @@ export type Restoration = {
   /** The index and the term that the restored state records as those of its last applied entry. */
   readonly appliedIndex: number;
   readonly appliedTerm: number;
-  /** A number that is added to the revision, so that it is higher than any that a client has seen. */
+  /**
+   * A number that is added to the revision, so that it is higher than any that a client has seen. Any but 0 needs
+   * `markCompacted`, and revokes the leases of ephemeral keys. The caller must then wait for their owners.
+   */
   readonly bumpRevision: number;
   /** Removes older versions. Clients that watch from an old revision learn that it is compacted. */
   readonly markCompacted: boolean;
@@ -68,23 +73,47 @@ export async function revisionOfSnapshot(content: AsyncIterable<Uint8Array>): Pr
   return decodeState([]).revision;
 }
 
+/** Says what `restoredContent` revokes with this bump. Rejects as `summarizeSnapshot` does. */
+export async function revocationOfSnapshot(
+  open: () => AsyncIterable<Uint8Array>,
+  bumpRevision: number | undefined,
+): Promise<Revocation> {
+  const decoder = new SnapshotDecoder();
+  const ephemeral = new EphemeralLeases();
+  for await (const chunk of bumpRevision === 0 ? [] : open()) {
+    const part = decoder.decode(chunk);
+    if (part.kind === 'facts') ephemeral.noteMetadata(part.facts);
+    if (part.kind !== 'records') continue;
+    if (ephemeral.revocation.leases === 0) break;
+    ephemeral.noteRecords(part.records);
+  }
+  return ephemeral.revocation;
+}
+
 /**
- * Converts a snapshot's content for a new cluster: it keeps keys and leases, and removes the data about the old
- * members and the default retention, which would compact what was just restored. It calls `open` twice if older versions
- * are removed. Rejects as `summarizeSnapshot` does.
+ * Converts a snapshot's content for a new cluster: it keeps the keys and leases that the bump does not revoke, and
+ * removes the data about the old members and the default retention, which would compact what was just restored. It calls
+ * `open` twice if older versions are removed. Rejects as `summarizeSnapshot` does.
  */
 export async function* restoredContent(
   open: () => AsyncIterable<Uint8Array>,
   restoration: Restoration,
 ): AsyncGenerator<Uint8Array, void> {
-  const isKept = restoration.markCompacted ? (await survey(open())).live.newestVersions() : null;
+  assert(restoration.markCompacted || restoration.bumpRevision === 0, 'a bump compacts the history');
+  const ephemeral = new EphemeralLeases();
+  const surveyed = restoration.markCompacted
+    ? await survey(open(), restoration.bumpRevision > 0 ? ephemeral : null)
+    : null;
+  const isKept = surveyed?.live.newestVersions(ephemeral.keys.keys()) ?? null;
   const counts: EncodedCounts = { facts: 0, records: 0 };
   const decoder = new SnapshotDecoder();
   for await (const chunk of open()) {
     const part = decoder.decode(chunk);
     if (part.kind === 'start') {
       yield startChunk(part.formatVersion);
-    } else if (part.kind === 'facts') {
+      if (surveyed !== null)
+        yield* metadataChunks(restoredMetadata(ephemeral.revokedIn(surveyed.facts), restoration), counts);
+    } else if (part.kind === 'facts' && surveyed === null) {
       yield* metadataChunks(restoredMetadata(part.facts, restoration), counts);
     } else if (part.kind === 'records') {
       yield* recordChunks(isKept === null ? part.records : part.records.filter(isKept), counts);
@@ -113,14 +142,19 @@ function restoredState(fact: Fact, restoration: Restoration): Fact {
 /** Reads a whole snapshot for its metadata, the keys that exist at its end, and the number of its records. */
 async function survey(
   content: AsyncIterable<Uint8Array>,
+  ephemeral: EphemeralLeases | null = null,
 ): Promise<{ facts: Fact[]; live: LiveKeys; records: number }> {
   const decoder = new SnapshotDecoder();
   const facts: Fact[] = [];
   const live = new LiveKeys();
   for await (const chunk of content) {
     const part = decoder.decode(chunk);
-    if (part.kind === 'records') live.note(part.records);
+    if (part.kind === 'records') {
+      live.note(part.records);
+      ephemeral?.noteRecords(part.records);
+    }
     if (part.kind !== 'facts') continue;
+    ephemeral?.noteMetadata(part.facts);
     // Copy the entries, because the chunk's memory may be reused.
     for (const fact of part.facts) facts.push({ name: fact.name, content: fact.content.slice() });
   }
@@ -144,8 +178,12 @@ class LiveKeys {
     }
   }
 
-  /** Returns a filter for the records of newest versions. It must get all records, in the order of their positions. */
-  newestVersions(): (record: PositionedRecord) => boolean {
+  /**
+   * Forgets the `removed` keys, and returns a filter for the newest versions of the others. The filter must get all
+   * records, in the order of their positions.
+   */
+  newestVersions(removed: Iterable<Key>): (record: PositionedRecord) => boolean {
+    for (const key of removed) this.#positions.delete(key);
     const positions = new Float64Array(this.#positions.values()).sort();
     let next = 0;
     return ({ position }) => {

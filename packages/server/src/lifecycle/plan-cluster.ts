@@ -1,6 +1,6 @@
 import { planRestore, type RestorePlan, type RestoreRequest } from '@quorate/backup/reader';
 import type { Source } from '@quorate/backup/source';
-import { revisionOfSnapshot } from '@quorate/kv';
+import { type Revocation, revisionOfSnapshot } from '@quorate/kv';
 import type { Identity } from '@quorate/storage';
 import { restoredClusterId } from '../configuration/cluster-identity.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
@@ -13,13 +13,12 @@ export async function planCluster(
   source: Source,
   initialMember: Pick<ServerConfiguration, 'clusterId' | 'members'>,
   { bumpRevision, clockRevision }: Pick<RestoreRequest, 'bumpRevision' | 'clockRevision'>,
+  { leases }: Revocation,
 ): Promise<RestorePlan> {
+  // Releases up to 2.0.0 revoke nothing. A member that they restore has other data, so it must not get the same id.
+  const digest = leases === 0 ? source.digest : `${source.digest} revoked`;
   const idOf = (bump: number, attempt: number): bigint =>
-    restoredClusterId(
-      initialMember.clusterId,
-      attempt === 0 ? source.digest : `${source.digest} ${attempt}`,
-      bump,
-    );
+    restoredClusterId(initialMember.clusterId, attempt === 0 ? digest : `${digest} ${attempt}`, bump);
   return planRestore(source.kind === 'moment' ? source.reader.catalog : undefined, {
     sourceId: source.clusterId ?? 0n,
     revision: await revisionOf(source),

@@ -1,12 +1,19 @@
 import { existsSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import type { EtcdSummary } from '@quorate/backup/files';
-import { defaultBumpRevision, lateClock, revisionAt } from '@quorate/backup/reader';
+import { defaultBumpRevision, lateClock, type RestorePlan, revisionAt } from '@quorate/backup/reader';
 import type { Source } from '@quorate/backup/source';
-import { restoredContent, SnapshotError, type SnapshotSummary, summarizeSnapshot } from '@quorate/kv';
+import {
+  type Revocation,
+  restoredContent,
+  revocationOfSnapshot,
+  SnapshotError,
+  type SnapshotSummary,
+  summarizeSnapshot,
+} from '@quorate/kv';
 import { advice, flag, flags, type Wording } from '@quorate/text';
 import { toLogIndex, toTerm } from '@quorate/raft';
-import { type Clock, foundLog, type Random } from '@quorate/replica';
+import { type Clock, foundLog, type OwnerWaitOptions, type Random, waitForOwners } from '@quorate/replica';
 import {
   DataDirectory,
   type FileSystem,
@@ -28,10 +35,13 @@ import { type Dns, SystemDns } from './discovery/dns.ts';
 import { clearKilledRestore } from './killed-restore.ts';
 import { originOf, planCluster } from './plan-cluster.ts';
 
+export { describeRevocation } from './describe-revocation.ts';
+
 export type RestoredBackup = SnapshotSummary & {
   readonly clusterId: bigint;
   /** The number by which the revision was raised. */
   readonly bumpRevision: number;
+  readonly revoked: Revocation;
   /** The revision bump that was used. Set only if earlier restores required more than the request and the clock. */
   readonly raisedBump?: number;
   /** What the source contained. Set only if the source is from etcd. */
@@ -43,7 +53,8 @@ export type InitialMemberOptions = Pick<
   'dataDir' | 'name' | 'memberId' | 'clusterId' | 'members' | 'initialClusterToken'
 >;
 
-type Restoration = {
+type Restoration = OwnerWaitOptions & {
+  readonly clock: Clock;
   readonly fileSystem: FileSystem;
   readonly random: Random;
   /** The least number by which the revision is raised, if the user has given one. Any bump but 0 compacts the history. */
@@ -53,7 +64,7 @@ type Restoration = {
   readonly warn: (message: Wording) => void;
 };
 
-type RestoreOptions = Pick<Restoration, 'bumpRevision' | 'warn'> & {
+type RestoreOptions = Pick<Restoration, 'bumpRevision' | 'warn' | keyof OwnerWaitOptions> & {
   readonly dns?: Dns;
   readonly clock?: Clock;
 };
@@ -63,8 +74,9 @@ const restoredAt = { index: toLogIndex(1), term: toTerm(1) };
 
 /**
  * Creates the data directory from which the configured member bootstraps a new cluster with the state of `source`.
- * Rejects with the error of the source, or a ConfigurationError, ServerError, StorageError or SnapshotError, and then
- * leaves no data behind.
+ * A bump revokes the leases of ephemeral keys, and the directory is complete only after the wait for their owners.
+ * Rejects with the error of the source, the reason of the signal, or a ConfigurationError, ServerError, StorageError or
+ * SnapshotError, and then leaves no data behind.
  */
 export async function restore(
   source: Source,
@@ -100,7 +112,7 @@ export async function restore(
   try {
     const host = { fileSystem: new NodeFileSystem(StoreOwner.of(dataDir)), random: new SystemRandom() };
     await clearKilledRestore(host.fileSystem, dataDir);
-    const restoration = { ...options, ...host, clockRevision };
+    const restoration = { ...options, ...host, clock, clockRevision };
     const restored = await createDirectory(source, { ...initialMember, dataDir }, restoration);
     warnOfReuse(source, restored, isAlone, restoration);
     return restored;
@@ -153,35 +165,45 @@ export async function createDirectory(
 ): Promise<RestoredBackup> {
   const { fileSystem, random } = restoration;
   const { dataDir: path, name, memberId, members } = initialMember;
-  const plan = await planCluster(source, initialMember, restoration).catch((error: unknown) => {
-    throw naming(source, error);
-  });
-  const { clusterId, bumpRevision } = plan;
+  const beganMs = restoration.clock.monotonicMs();
   const owner = {
-    clusterId,
     memberId,
     name,
     token: initialMember.initialClusterToken,
     unpublished: true,
   } as const;
   const initialConfiguration = bootstrapConfiguration(members);
-  let summary: SnapshotSummary | undefined;
-  const identity = () => ({ ...owner, ...originOf(source, plan, summary?.revision ?? 0) });
+  let written!: { plan: RestorePlan; summary: SnapshotSummary; revoked: Revocation };
+  const identity = () => {
+    const { plan, summary } = written;
+    return { clusterId: plan.clusterId, ...owner, ...originOf(source, plan, summary.revision) };
+  };
   await DataDirectory.create({ fileSystem, path, identity }, async (parts) => {
+    const named = (error: unknown): never => {
+      throw naming(source, error);
+    };
+    // A continuous backup builds its content in the directory, so this cannot come earlier.
+    const revoked = await revocationOfSnapshot(() => source.content(), restoration.bumpRevision).catch(named);
+    const plan = await planCluster(source, initialMember, restoration, revoked).catch(named);
+    const { clusterId, bumpRevision } = plan;
     const description = { ...restoredAt, configuration: initialConfiguration };
-    summary = await writeSnapshot(source, { fileSystem, bumpRevision }, parts.snapshotDirectory, {
+    const summary = await writeSnapshot(source, { fileSystem, bumpRevision }, parts.snapshotDirectory, {
       clusterId,
       description,
     });
+    written = { plan, summary, revoked };
     const log = await WriteAheadLog.open({ fileSystem, directory: parts.logDirectory, random });
     try {
       await foundLog(log, initialConfiguration);
     } finally {
       await log.close();
     }
+    // The directory has no identity yet, so no member can start on it, even if this process is killed.
+    await waitForOwners(revoked, beganMs, restoration);
     return summary.formatVersion;
   });
-  if (summary === undefined) throw new TypeError('the directory was made without a snapshot');
+  const { plan, summary, revoked } = written;
+  const { clusterId, bumpRevision } = plan;
   for (const warning of plan.warnings) restoration.warn(warning);
   const isRaised =
     bumpRevision > (restoration.bumpRevision ?? defaultBumpRevision) &&
@@ -190,6 +212,7 @@ export async function createDirectory(
     ...summary,
     clusterId,
     bumpRevision,
+    revoked,
     ...(isRaised && { raisedBump: bumpRevision }),
     ...(source.kind === 'etcd' && { etcd: await source.etcd.summary() }),
   };

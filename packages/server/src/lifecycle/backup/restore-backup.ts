@@ -1,11 +1,15 @@
 import { openSource } from '@quorate/backup/source';
+import type { Clock, OwnerWaitOptions } from '@quorate/replica';
 import { type FileSystem, plainPath } from '@quorate/storage';
 import { diskOfStore } from '../../platform/disk-of-store.ts';
+import { SystemClock } from '../../platform/system-clock.ts';
 import { createDirectory, type InitialMemberOptions, type RestoredBackup } from '../restore.ts';
 
 export type { RestoredBackup };
 
-export type RestoreOptions = {
+export type RestoreOptions = OwnerWaitOptions & {
+  /** Default: the host's clock. */
+  readonly clock?: Clock;
   readonly fileSystem: FileSystem;
   /** A snapshot of Quorate or of etcd, or the database or data directory of an etcd that has stopped cleanly. */
   readonly file: string;
@@ -27,7 +31,7 @@ export type RestoreOptions = {
  * Rejects with a StorageError or a SnapshotError, and then leaves the directory empty, if the disk allows it.
  */
 export async function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> {
-  const { file: path, configuration } = options;
+  const { file: path, configuration, clock = new SystemClock() } = options;
   const fileSystem = diskOfStore(
     options.fileSystem,
     await plainPath(options.fileSystem, configuration.dataDir),
@@ -37,5 +41,5 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoredBa
     { fileSystem, path },
     { progress: (portion) => options.progress(portion), warn },
   );
-  return await createDirectory(source, configuration, { ...options, fileSystem, warn });
+  return await createDirectory(source, configuration, { ...options, fileSystem, clock, warn });
 }

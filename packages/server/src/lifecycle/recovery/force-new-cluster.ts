@@ -1,5 +1,11 @@
 import { createHash } from 'node:crypto';
-import { restoredContent, type SnapshotSummary, summarizeSnapshot } from '@quorate/kv';
+import {
+  type Revocation,
+  restoredContent,
+  revocationOfSnapshot,
+  type SnapshotSummary,
+  summarizeSnapshot,
+} from '@quorate/kv';
 import type { Catalog } from '@quorate/backup';
 import { lateClock, planRestore, revisionAt } from '@quorate/backup/reader';
 import {
@@ -10,7 +16,15 @@ import {
   toLogIndex,
   toTerm,
 } from '@quorate/raft';
-import { CleanupStack, type Clock, type Logger, logHolds, type Random } from '@quorate/replica';
+import {
+  CleanupStack,
+  type Clock,
+  type Logger,
+  logHolds,
+  type OwnerWaitOptions,
+  type Random,
+  waitForOwners,
+} from '@quorate/replica';
 import {
   DataDirectory,
   type FileSystem,
@@ -30,6 +44,7 @@ import { ConfigurationError, MalformedValue } from '../../configuration/configur
 import { parseAdvertisedUrl } from '../../configuration/network-address.ts';
 import { diskOfStore } from '../../platform/disk-of-store.ts';
 import { SystemClock } from '../../platform/system-clock.ts';
+import { describeRevocation } from '../describe-revocation.ts';
 import { diskEngines } from './disk-engines.ts';
 import { recoveryMark, wasRecovered } from './recovery-marks.ts';
 import { type RecoveryEngines, type Survivor, saveSurvivingState } from './surviving-state.ts';
@@ -46,7 +61,7 @@ export type LostQuorum = {
   readonly commitIndex: number;
 };
 
-export type ForceOptions = {
+export type ForceOptions = OwnerWaitOptions & {
   readonly fileSystem: FileSystem;
   readonly path: string;
   readonly random: Random;
@@ -57,14 +72,13 @@ export type ForceOptions = {
   /** The least number by which the revision is raised. Any bump but 0 compacts the history. */
   readonly bumpRevision?: number | undefined;
   /** Its time chooses the new revision, unless the bump is 0 or leads higher. Default: the host's clock. */
-  readonly clock?: Pick<Clock, 'wallMs'>;
+  readonly clock?: Clock;
   /** The listing of the continuous backup. With it, the bump is multiplied to stay above earlier recoveries and restores. */
   readonly catalog?: Catalog | undefined;
   /** The recovery changes nothing unless this resolves to true. */
   readonly confirm: (lost: LostQuorum) => Promise<boolean>;
   /** Default: the engines on the real disk. */
   readonly engines?: RecoveryEngines | undefined;
-  readonly signal?: AbortSignal | undefined;
 };
 
 /** `clusterId` is the id of the new cluster. */
@@ -72,6 +86,7 @@ export type ForcedCluster = LostQuorum & {
   /** The revision at which the new cluster begins, and the bump that it includes. */
   readonly revision: number;
   readonly bumpRevision: number;
+  readonly revoked: Revocation;
   /** Whether the clock has chosen that revision. Otherwise an earlier recovery may have begun at the same one. */
   readonly followsClock: boolean;
   /** The snapshot with the state and the history before the bump. */
@@ -93,7 +108,7 @@ type LogEnd = {
  * Recovers from the loss of a majority. Makes one member the only member of a new cluster, which others can join. All
  * entries in the member's log take effect, because the majority may have committed any of them. Entries that only the
  * lost members had are lost, so the revision is bumped above theirs. The cluster gets a new id, so that members of the
- * old cluster are refused if they come back.
+ * old cluster are refused if they come back. A bump revokes the leases of ephemeral keys, and waits for their owners.
  *
  * The member must be stopped. Until it has started, another call repeats the recovery from the saved history, so the
  * revision is bumped once however often a call is interrupted. packages/storage/FORMAT.md has the steps.
@@ -121,6 +136,7 @@ export async function forceNewCluster(options: ForceOptions): Promise<ForcedClus
   const lost = describe(log, end, directory.identity);
   if (!(await options.confirm(lost))) return null;
 
+  const beganMs = clock.monotonicMs();
   const engines = options.engines ?? diskEngines(logger);
   const survivor = { fileSystem, random, engines, directory, log, snapshots, snapshot, signal };
   const history =
@@ -139,10 +155,24 @@ export async function forceNewCluster(options: ForceOptions): Promise<ForcedClus
     clockRevision,
     idOf: (bump, attempt) => recoveredClusterId(lost, [end.term, bump, attempt]),
   });
-  await beginCluster(survivor, { history, summary, bumpRevision, replaces }, { clusterId, description });
+  const revoked = await revocationOfSnapshot(() => history.content(), bumpRevision);
+  const wait = (): Promise<void> => waitForOwners(revoked, beganMs, { ...options, clock });
+  await beginCluster(
+    survivor,
+    { history, summary, bumpRevision, replaces, wait },
+    { clusterId, description },
+  );
   const revision = summary.revision + bumpRevision;
   const saved = { historyFile: history.path, sourceClusterId: history.header.clusterId };
-  return { ...lost, clusterId, revision, bumpRevision, followsClock: revision === clockRevision, ...saved };
+  return {
+    ...lost,
+    clusterId,
+    revision,
+    bumpRevision,
+    revoked,
+    followsClock: revision === clockRevision,
+    ...saved,
+  };
 }
 
 /** Tells an operator what a recovery has done to the revisions, and where the history is. */
@@ -155,7 +185,7 @@ export function describeBump(forced: ForcedCluster): string {
     bumpRevision === 0
       ? `The revision stays ${revision}, and the history is kept.`
       : `The revision rose by ${bumpRevision} to ${revision}, so that no fencing token is reused. That has compacted the history.${doubt}`;
-  return `${bump} ${historyFile} is a snapshot of the old cluster ${sourceClusterId.toString(16)} with its history, which "quorate undo" can read. Delete its folder when you have checked the data.`;
+  return `${bump}${describeRevocation(forced.revoked)} ${historyFile} is a snapshot of the old cluster ${sourceClusterId.toString(16)} with its history, which "quorate undo" can read. Delete its folder when you have checked the data.`;
 }
 
 /** Finds the end of the member's log, or of a snapshot that would replace the log at the next start. */
@@ -214,6 +244,7 @@ type Beginning = {
   readonly summary: SnapshotSummary;
   readonly bumpRevision: number;
   readonly replaces: readonly bigint[];
+  readonly wait: () => Promise<void>;
 };
 
 /**
@@ -236,6 +267,8 @@ async function beginCluster(survivor: Survivor, beginning: Beginning, header: Sn
     }
     if (summary.formatVersion > directory.formatVersion) await directory.raiseFormat(summary.formatVersion);
     await writeMark(fileSystem, mark);
+    // If the wait is cut short, the mark refuses a start, and no release finds a snapshot of the new cluster.
+    await beginning.wait();
     await writer.finish();
   } catch (error) {
     await writer.discard();

@@ -1,4 +1,4 @@
-import { advice, logged, setting } from '@quorate/text';
+import { advice, logged, setting, type Wording } from '@quorate/text';
 import { importOnce } from '@quorate/protocol/runtime';
 import { DataDirectory, type Identity } from '@quorate/storage';
 import type { Logger } from '@quorate/replica';
@@ -15,6 +15,8 @@ export type RestartAloneOptions = Pick<
 > & {
   readonly configuration: Pick<ServerConfiguration, 'dataDir' | 'forceNewCluster'>;
   readonly logger: Logger;
+  readonly onWaiting?: ((reason: string) => void) | undefined;
+  readonly isEmbedded?: boolean | undefined;
 };
 
 /**
@@ -42,7 +44,12 @@ export async function restartAlone(options: RestartAloneOptions): Promise<void> 
     return;
   }
   const { forceNewCluster, describeBump } = await importRecovery();
-  const forced = await forceNewCluster({ ...options, path, confirm: async () => true }).catch(
+  const onWaiting = (reason: Wording): void => {
+    logger.warn(...logged({}, reason));
+    // A server now answers its probes, so that no supervisor kills it. `openMember` must not resolve yet.
+    if (options.isEmbedded !== true) options.onWaiting?.(String(reason));
+  };
+  const forced = await forceNewCluster({ ...options, path, onWaiting, confirm: async () => true }).catch(
     (error: unknown) => {
       throw signal?.aborted === true ? new ServerError('start-cancelled', 'the start was cancelled') : error;
     },
