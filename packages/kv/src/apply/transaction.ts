@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import {
+  highestLevel,
   operationsOf,
   RangeResponse,
-  reserveLevels,
+  type RequestOp,
   type ResponseOp,
   toReserveLevel,
   type TxnRequest,
@@ -11,8 +12,8 @@ import {
 import type { CommandAnswer } from './command-answer.ts';
 import { executeIncrement, type Sum, sumOf } from './increment.ts';
 import { isSingleKey, toKey } from '../key-range.ts';
+import { levelOfOperations } from '../quotas/coordination.ts';
 import { checkQuotas, type NewSizes } from '../quotas/quota-rules.ts';
-import { isLock } from '../quotas/reserve.ts';
 import { holds } from '../reads/comparison.ts';
 import { executeRange } from '../reads/range.ts';
 import type { Reader } from '../reads/reader.ts';
@@ -31,6 +32,7 @@ export function* executeTransaction(
   map: VersionedMap,
   request: TxnRequest,
   answer: CommandAnswer,
+  clusterVersion: number,
 ): SlicedRead<TxnResponse> {
   const plan = readAtOnce(decide(answer.reader, request));
   const checked: Checked = { sums: [], newLeases: [], latest: null };
@@ -43,7 +45,7 @@ export function* executeTransaction(
       operationsOf(request).findIndex((each) => each === checked.latest),
     );
   }
-  if (map.quotas.size > 0) checkQuotasOfPlan(map, request, plan, checked.sums);
+  if (map.quotas.size > 0) checkQuotasOfPlan(map, request, plan, checked.sums, clusterVersion);
   const response = yield* execute(map, plan, checked.sums, answer);
   count(map, plan);
   return { ...response, header: responseHeader(map.revision) };
@@ -125,26 +127,33 @@ function check(map: VersionedMap, plan: Plan, checked: Checked): void {
 
 /**
  * Judges the executed operations together. The deletion of a range makes no room for the same transaction, because it
- * would have to be measured without pauses. A transaction that puts only locks may use the reserve without a mark.
+ * would have to be measured without pauses. Coordination may use the reserve without a mark.
  */
-function checkQuotasOfPlan(map: VersionedMap, request: TxnRequest, plan: Plan, sums: readonly Sum[]): void {
+function checkQuotasOfPlan(
+  map: VersionedMap,
+  request: TxnRequest,
+  plan: Plan,
+  sums: readonly Sum[],
+  clusterVersion: number,
+): void {
   const sizes: NewSizes = new Map();
-  let [increments, putsOnlyLocks] = [0, true];
+  const executed: RequestOp['request'][] = [];
+  let increments = 0;
   const add = (step: Step): void => {
+    if (step.$case !== 'plan') executed.push(step);
     if (step.$case === 'plan') step.plan.steps.forEach(add);
     else if (step.$case === 'requestDeleteRange') {
       if (isSingleKey(step.requestDeleteRange.rangeEnd)) sizes.set(toKey(step.requestDeleteRange.key), null);
     } else if (step.$case === 'requestIncrement') {
       sizes.set(toKey(step.requestIncrement.key), String((sums[increments++] as Sum).value).length);
-      putsOnlyLocks = false;
     } else if (step.$case !== 'requestRange') {
       const put = step.$case === 'requestPut' ? step.requestPut : step.requestPutWithTtl;
       if (put.ignoreValue !== true) sizes.set(toKey(put.key), put.value.length);
-      putsOnlyLocks &&= step.$case === 'requestPut' && isLock(step.requestPut);
     }
   };
   plan.steps.forEach(add);
-  checkQuotas(map, sizes, putsOnlyLocks ? reserveLevels.whole : toReserveLevel(request.reserveLevel));
+  const coordination = levelOfOperations({ leases: map.leases, clusterVersion }, request, executed);
+  checkQuotas(map, sizes, highestLevel(coordination, toReserveLevel(request.reserveLevel)));
 }
 
 function checkNewLease(map: VersionedMap, id: bigint, { newLeases }: Checked): void {

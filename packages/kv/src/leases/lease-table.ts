@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { isEphemeralLease } from '@quorate/protocol';
 import { ChangedMetadata, invalidMetadata, type MetadataChanges } from '../engine/changed-metadata.ts';
 import type { Fact } from '../engine/engine.ts';
 import type { Key } from '../key-range.ts';
@@ -106,6 +107,7 @@ export class LeaseTable {
   readonly #leases = new Map<bigint, MutableLease>();
   readonly #owners = new ShardedMap<MutableLease>();
   #attachedKeys = 0;
+  #ephemeralKeys = 0;
   readonly #changed = new ChangedMetadata();
   /** The wall-clock leases that have just lost their last key. `removeEmptied` ends them. */
   readonly #withoutKeys = new Set<Lease>();
@@ -126,6 +128,11 @@ export class LeaseTable {
   /** The number of uncommitted metadata entries: one per changed lease, and one per changed block of `emptied`. */
   get uncommitted(): number {
     return this.#changed.size + this.emptied.uncommitted;
+  }
+
+  /** The number of ephemeral keys. */
+  get ephemeralKeys(): number {
+    return this.#ephemeralKeys;
   }
 
   /** Whether any lease has a key. */
@@ -282,6 +289,7 @@ export class LeaseTable {
       if (endsWithKeys && owner.keys.size === 0) this.#withoutKeys.add(owner);
       this.#owners.delete(key);
       this.#attachedKeys -= 1;
+      if (isEphemeralLease(owner)) this.#ephemeralKeys -= 1;
     }
     if (lease !== undefined) {
       if (lease.keys.size === 0) this.keyless.change(lease, -1);
@@ -294,6 +302,7 @@ export class LeaseTable {
       lease.lastAttached.push(key);
       this.#owners.set(key, lease);
       this.#attachedKeys += 1;
+      if (isEphemeralLease(lease)) this.#ephemeralKeys += 1;
     }
   }
 

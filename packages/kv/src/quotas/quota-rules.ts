@@ -40,13 +40,17 @@ export function checkQuotas(map: VersionedMap, sizes: NewSizes, level: ReserveLe
 }
 
 /** Like `checkQuotas`, for a put outside of a transaction. */
-export function checkQuotasOfPut(map: VersionedMap, put: PutRequest): void {
+export function checkQuotasOfPut(
+  map: VersionedMap,
+  put: PutRequest,
+  level: ReserveLevel = reserveLevels.none,
+): void {
   if (put.ignoreValue) return;
   const key = toKey(put.key);
   const bytes = key.length + put.value.length;
   // Far from the limits, the old size does not matter.
   if (map.quotas.of(key).every((counter) => fits(counter, bytes, 1, reserveLevels.none))) return;
-  checkQuotas(map, new Map([[key, put.value.length]]), reserveLevels.none);
+  checkQuotas(map, new Map([[key, put.value.length]]), level);
 }
 
 /** Whether each put would fit its quotas even if it and all earlier puts made new keys below the same prefixes. */

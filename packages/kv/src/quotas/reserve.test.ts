@@ -3,21 +3,31 @@ import { test } from 'node:test';
 import {
   AlarmRequest_AlarmAction as AlarmAction,
   AlarmType,
+  Compare,
+  Compare_CompareResult as Result,
+  Compare_CompareTarget as Target,
   ownershipLeaseId,
   PutManyRequest,
+  QuotaChange,
   reserveLevels,
   TxnRequest,
 } from '@quorate/protocol';
+import { encodeCommand } from '../commands/command.ts';
 import { bytes, operation, putRequest, StoreDriver } from '../testing/store-driver.ts';
 
-const { none, half, whole } = reserveLevels;
+const { none, half, threeQuarters, whole } = reserveLevels;
 const large = 'x'.repeat(100);
-const lease = 255n;
+const [lease, longLease, leaseOfKeys, endedLease] = [255n, 301n, 302n, 303n];
 
 function fullStore(version: number): StoreDriver {
-  const driver = new StoreDriver();
+  let driver = new StoreDriver();
   driver.apply({ $case: 'raiseVersion', raiseVersion: { version, isNilext: false } });
-  driver.grant(lease);
+  driver.grant(lease, 300);
+  driver.grant(longLease, 301);
+  const body = grant(60, { ID: leaseOfKeys, forKeys: true });
+  const data = encodeCommand({ requestId: undefined, body, dateMs: 1000 });
+  driver.store.apply([{ index: driver.store.appliedIndex + 1, term: 1, data }]);
+  driver = new StoreDriver(driver.store);
   driver.put('large', large);
   driver.put('count', '9');
   const alarm = { action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE, memberID: 1n };
@@ -89,6 +99,132 @@ for (const [name, body, level] of commands) {
       assert.throws(() => driver.apply(body), { code: 'no-space' });
     } else driver.execute(body);
     assert.throws(() => fullStore(6).apply(body), { code: 'no-space' });
+  });
+}
+
+const absent = (fields = {}) => Compare.create({ key: bytes('leader'), target: Target.CREATE, ...fields });
+const claim = (compare = absent(), fields = { lease }, value = 'me') =>
+  txn([operation.put('leader', value, fields)], { compare: [compare] });
+const version = (number) => ({ target: Target.VERSION, targetUnion: { $case: 'version', version: number } });
+const address = operation.put('members/a', large, { lease });
+
+/** Each command with its levels at the cluster versions 7 and 8. */
+const changedCommands = [
+  ['a lock with a fixed name', claim(), none, whole],
+  ['a lock that compares the version', claim(absent(version(0))), none, whole],
+  [
+    'a lock whose version must be below 1',
+    claim(absent({ ...version(1), result: Result.LESS })),
+    none,
+    whole,
+  ],
+  ['a lock that compares the last change', claim(absent({ target: Target.MOD })), none, whole],
+  ['a lock of 1 KiB', claim(absent(), { lease }, 'x'.repeat(1018)), none, whole],
+  ['a lock above 1 KiB', claim(absent(), { lease }, 'x'.repeat(1019)), none, none],
+  ['a lock on a lease of 301 s', claim(absent(), { lease: longLease }), none, none],
+  ['a new key with a short TTL', claim(absent(), { lease: leaseOfKeys }), none, none],
+  ['a new key without a lease', claim(absent(), { lease: 0n }), none, none],
+  ['an ephemeral key that may exist', claim(absent({ result: Result.NOT_EQUAL })), none, half],
+  ['an ephemeral key if another key is absent', claim(absent({ key: bytes('other') })), none, half],
+  ['two ephemeral keys', txn([...claim().txn.success, address], { compare: [absent()] }), none, half],
+  [
+    'an ephemeral key if a key exists',
+    txn([], { compare: [absent()], failure: claim().txn.success }),
+    none,
+    half,
+  ],
+  ['a lock beside a lasting key', txn([...claim().txn.success, insert], { compare: [absent()] }), none, none],
+  ["a server's address", put('members/a', large, { lease }), none, half],
+  [
+    'a lock that is named after a long lease',
+    txn([operation.put('lock/12d', '', { lease: longLease })]),
+    whole,
+    whole,
+  ],
+  [
+    "the long lease of a lock of Quorate's client",
+    grant(600, { ID: ownershipLeaseId(1n), forKeys: true }),
+    half,
+    whole,
+  ],
+  ['an overwrite', put('large', large), whole, threeQuarters],
+  [
+    'an overwrite beside a lock',
+    txn([operation.put('lock/ff', '', { lease }), operation.put('count', '1')]),
+    whole,
+    threeQuarters,
+  ],
+  ['an overwrite with a TTL', expiring('large', large), half, half],
+  ['a move', txn(move), whole, threeQuarters],
+  ['a move with a mark of 1', txn(move, { reserveLevel: 1 }), whole, threeQuarters],
+  ['a move with a mark of 2', txn(move, { reserveLevel: 2 }), whole, whole],
+] as const;
+
+for (const [name, body, ...levels] of changedCommands) {
+  test(`${name} has the level ${levels[0]} at cluster version 7, and ${levels[1]} at 8`, () => {
+    for (const [at, level] of levels.entries()) {
+      const driver = fullStore(7 + at);
+      assert.equal(driver.store.reserveLevelOf(body), level);
+      if (level === none) assert.throws(() => driver.apply(body), { code: 'no-space' });
+      else driver.execute(body);
+    }
+  });
+}
+
+test('a full store tells the owner of a lock with a fixed name that its lease has ended', () => {
+  for (const body of [claim(absent(), { lease: endedLease }), put('members/a', '', { lease: endedLease })])
+    assert.throws(() => fullStore(8).apply(body), { code: 'lease-not-found' });
+});
+
+test('ephemeral keys get the whole reserve while they are few', () => {
+  const driver = fullStore(8);
+  const levelOf = (body) => driver.store.reserveLevelOf(body, 2);
+  driver.execute(claim());
+  driver.execute(put('count', '1', { lease: longLease }));
+  assert.deepEqual([txn([address]), put('large', large), put('new')].map(levelOf), [
+    whole,
+    threeQuarters,
+    none,
+  ]);
+  driver.execute(txn([address]));
+  assert.equal(levelOf(put('members/b', '', { lease })), half);
+  driver.execute(put('members/a', ''));
+  assert.equal(levelOf(put('members/b', '', { lease })), whole);
+});
+
+for (const [clusterVersion, expected] of [
+  [7, [0, 0]],
+  [8, [2, 2]],
+] as const) {
+  test(`a full prefix takes ${expected[0]} addresses and then ${expected[1]} locks at cluster version ${clusterVersion}`, () => {
+    const driver = new StoreDriver();
+    driver.apply({ $case: 'raiseVersion', raiseVersion: { version: clusterVersion, isNilext: false } });
+    driver.grant(lease);
+    driver.execute({
+      $case: 'quotaChange',
+      quotaChange: QuotaChange.create({ prefix: bytes('a/'), maxKeys: 64 }),
+    });
+    const fill = (bodyOf) => {
+      for (let count = 0; ; count++) {
+        try {
+          driver.execute(bodyOf(count));
+        } catch (error) {
+          assert.equal(error.code, 'quota-exceeded');
+          return count;
+        }
+      }
+    };
+    assert.equal(
+      fill((number) => put(`a/data/${number}`)),
+      64,
+    );
+    const addresses = fill((number) => put(`a/members/${number}`, '', { lease }));
+    const locks = fill((number) =>
+      txn([operation.put(`a/lock-${number}`, '', { lease })], {
+        compare: [absent({ key: bytes(`a/lock-${number}`) })],
+      }),
+    );
+    assert.deepEqual([addresses, locks], expected);
   });
 }
 

@@ -1,7 +1,12 @@
 // The rules in this file decide which commands a full store executes, so they are frozen with the cluster version.
 import {
+  ephemeralKeysVersion,
+  ephemeralTtlMaxSeconds,
+  highestLevel,
   isOwnershipLease,
+  operationsOf,
   type PutRequest,
+  quotasVersion,
   type RequestOp,
   type ReserveLevel,
   reserveLevels,
@@ -12,22 +17,45 @@ import {
 import type { CommandBody } from '../commands/command.ts';
 import { isSingleKey, type Key, toKey } from '../key-range.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
+import { type CoordinationState, isLock, levelOfOperations, levelOfPut } from './coordination.ts';
 
-const { none, half, whole } = reserveLevels;
-/** The most bytes of a lock's key and value. */
-const lockMaxBytes = 1024;
+const { none, half, threeQuarters, whole } = reserveLevels;
 /** An existing value may grow up to this size, so that a counter passes 9. */
 const smallValueBytes = 64;
 /** The longest result of an increment: a sign and 16 digits. */
 const sumMaxBytes = 17;
-/** A cache built on etcd's clients grants a lease before each refused put. Long leases would pile up. */
-const shortTtlSeconds = 300;
 
 /**
  * How much of the reserve a command that takes space may use. Under the alarm NOSPACE, the level `none` is refused. The
- * result depends only on the command and on the live keys, so it is the same on all members at the same log index.
+ * result depends only on the command, the live keys and the leases, so it is the same on all members at the same log index.
+ *
+ * Overwrites can use up the half of ephemeral keys for good. So while the store has fewer than `fewEphemeralKeys`, which
+ * a cache soon passes, those keys get the whole reserve. That number never changes the level `none`.
  */
-export function reserveLevelOf(map: VersionedMap, body: CommandBody): ReserveLevel {
+export function reserveLevelOf(
+  map: VersionedMap,
+  body: CommandBody,
+  clusterVersion: number,
+  fewEphemeralKeys: number,
+): ReserveLevel {
+  if (clusterVersion < quotasVersion) return none;
+  const level = levelByGrowth(map, body);
+  if (clusterVersion < ephemeralKeysVersion) return level;
+  if (body.$case === 'leaseGrant') return isOwnershipLease(body.leaseGrant.ID) ? whole : level;
+  const coordination = levelAsCoordination({ leases: map.leases, clusterVersion }, body);
+  if (coordination !== none && map.leases.ephemeralKeys < fewEphemeralKeys) return whole;
+  const marked = body.$case === 'txn' ? toReserveLevel(body.txn.reserveLevel) : none;
+  // An overwrite leaves a hole in a page of the engine, so it must not take the last quarter.
+  return highestLevel(coordination, marked, level === whole ? threeQuarters : level);
+}
+
+function levelAsCoordination(state: CoordinationState, body: CommandBody): ReserveLevel {
+  if (body.$case === 'put') return levelOfPut(state, body.put);
+  return body.$case === 'txn' ? levelOfOperations(state, body.txn, operationsOf(body.txn)) : none;
+}
+
+/** The whole rule of cluster version 7. */
+function levelByGrowth(map: VersionedMap, body: CommandBody): ReserveLevel {
   if (body.$case === 'put') return growthOfPut(map, body.put) <= 0 ? whole : none;
   if (body.$case === 'putWithTtl')
     return body.putWithTtl.put !== undefined && growthOfPut(map, body.putWithTtl.put) <= 0 ? half : none;
@@ -39,19 +67,13 @@ export function reserveLevelOf(map: VersionedMap, body: CommandBody): ReserveLev
   if (body.$case === 'leaseGrant') {
     const { ID, TTL, forKeys } = body.leaseGrant;
     const isForTtlOfKeys = forKeys === true && !isOwnershipLease(ID);
-    return TTL <= shortTtlSeconds && !isForTtlOfKeys ? whole : half;
+    // A cache built on etcd's clients grants a lease before each refused put. Long leases would pile up.
+    return TTL <= ephemeralTtlMaxSeconds && !isForTtlOfKeys ? whole : half;
   }
   if (body.$case !== 'txn') return none;
   const marked = toReserveLevel(body.txn.reserveLevel);
   if (marked === whole || largestGrowth(map, body.txn, new Set()) > 0) return marked;
   return hasPutWithTtl(body) ? half : whole;
-}
-
-/** Whether a put has the shape of a lock: Quorate's and etcd's clients name a candidate's key after its lease. */
-export function isLock({ key, value, lease }: PutRequest): boolean {
-  if (lease === 0n || key.length + value.length > lockMaxBytes) return false;
-  const name = toKey(key);
-  return name.endsWith(`/${lease.toString(16)}`) || name.endsWith(`/${lease}`);
 }
 
 function hasPutWithTtl(body: CommandBody): boolean {

@@ -103,13 +103,17 @@ export const histories: fc.Arbitrary<readonly HistoryStep[]> = fc
   )
   .map(([history, at, version]) => history.toSpliced(at, 0, raise(version)));
 
-/** Histories in which quotas change and the store is often full. Some are raised to version 7 only after ten steps. */
+/** Histories in which quotas change and the store is often full. Some get version 7 or 8 only after ten steps. */
 export const quotaHistories: fc.Arbitrary<readonly HistoryStep[]> = fc
-  .tuple(historiesOf(quotaCommand, fc.constant(thisMember)), fc.constantFrom(0, 0, 0, 10))
-  .map(([history, at]) => [
+  .tuple(
+    historiesOf(quotaCommand, fc.constant(thisMember)),
+    fc.constantFrom(0, 0, 0, 10),
+    fc.constantFrom(7, 8, 8),
+  )
+  .map(([history, at, version]) => [
     raise(6),
     { type: 'commands', commands: quotaPrelude },
-    ...history.toSpliced(at, 0, raise(7)),
+    ...history.toSpliced(at, 0, raise(version)),
   ]);
 
 /** Histories in which users must log in, and permissions change. */
@@ -258,7 +262,7 @@ export class HistoryRun {
     assert.deepEqual(this.#store.quotas.list(), this.#model.quotas);
   }
 
-  /** The state machine only tells none from the other levels. Members tell all three apart before they propose. */
+  /** The state machine only tells none from the other levels. Members tell all of them apart before they propose. */
   #compareReserve(body: CommandBody): void {
     if (outcomeOf(() => validateCommand(body)) !== undefined) return;
     const expected = this.#model.reserveOf(body);

@@ -1,6 +1,9 @@
 import {
   AlarmRequest_AlarmAction as AlarmAction,
   AlarmType,
+  Compare,
+  Compare_CompareResult as Result,
+  Compare_CompareTarget as Target,
   ownershipLeaseId,
   PutManyRequest,
   QuotaChange,
@@ -70,6 +73,25 @@ function transaction(depth: number): fc.Arbitrary<TxnRequest> {
     .map((request) => TxnRequest.create(request));
 }
 
+/** A lock with a fixed name, and transactions that differ from one in their comparison. */
+const fixedNameLock: fc.Arbitrary<TxnRequest> = fc
+  .tuple(
+    put,
+    lease,
+    fc.constantFrom(Target.CREATE, Target.VERSION, Target.MOD, Target.LEASE),
+    fc.constantFrom(Result.EQUAL, Result.EQUAL, Result.LESS, Result.GREATER),
+    fc.constantFrom(undefined, undefined, 1),
+    fc.option(key.map(bytes), { freq: 2 }),
+  )
+  .map(([request, id, target, result, version, otherKey]) => {
+    const isVersion = version !== undefined && target === Target.VERSION;
+    const targetUnion = isVersion ? ({ $case: 'version', version } as const) : undefined;
+    return TxnRequest.create({
+      compare: [Compare.create({ key: otherKey ?? request.key, target, result, targetUnion })],
+      success: [{ request: { $case: 'requestPut', requestPut: { ...request, lease: id } } }],
+    });
+  });
+
 /** The sequence numbers rarely repeat, so that most batches can take the fast path. */
 const putMany: fc.Arbitrary<CommandBody> = fc
   .array(fc.tuple(put, fc.integer({ min: 1, max: 1000 })), { minLength: 1, maxLength: 4 })
@@ -85,7 +107,9 @@ const putMany: fc.Arbitrary<CommandBody> = fc
     }),
   }));
 
-const txn = transaction(1).map((request) => ({ $case: 'txn', txn: request }) as const);
+const txn = fc
+  .oneof(transaction(1), transaction(1), fixedNameLock)
+  .map((request) => ({ $case: 'txn', txn: request }) as const);
 const lonePut = put.map((request) => ({ $case: 'put', put: request }) as const);
 
 const body: fc.Arbitrary<CommandBody> = fc.oneof(

@@ -80,14 +80,17 @@ export class Alarms implements Feature {
     return { usedBytes: Math.ceil(Math.max(0, this.#usedBytes - startBytes)), sizeBytes: Math.floor(bytes) };
   }
 
-  /** Refuses a write that would take another member, which is full and has a smaller quota, beyond its reserve. */
+  /**
+   * Refuses a write that would take another member, which is full and has a smaller quota, beyond its reserve. That quota
+   * is an estimate, which must not cost a lock, so coordination and leases are never refused here.
+   */
   #protectSmallerMember(body: CommandBody, bytes: number): void {
     const { store, memberId } = this.#driver;
     const isOtherFull = store
       .alarms()
       .some(({ alarm, memberID }) => alarm === AlarmType.NOSPACE && memberID !== memberId && memberID !== 0n);
-    const level = isOtherFull && takesSpace(body) ? store.reserveLevelOf(body) : reserveLevels.none;
-    if (level === reserveLevels.none) return;
+    const level = isOtherFull && takesSpace(body) ? this.#reserve.levelOf(body) : reserveLevels.none;
+    if (level === reserveLevels.none || level === reserveLevels.whole || body.$case === 'leaseGrant') return;
     const limitBytes = this.#reserve.limitOfSmallerMember(level, this.#quotaBytes * roomAgainRatio);
     if (this.#usedBytes + store.writtenBytes - this.#writtenBytes + bytes > limitBytes)
       throw new StoreError('no-space');

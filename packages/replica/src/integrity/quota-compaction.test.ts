@@ -5,6 +5,7 @@ import type { CommandBody } from '@quorate/kv';
 import {
   AlarmRequest,
   AlarmRequest_AlarmAction as AlarmAction,
+  AlarmType,
   DeleteRangeRequest,
   PutManyRequest,
   PutRequest,
@@ -347,6 +348,13 @@ describe('the reserve', () => {
     return { $case: 'txn', txn: TxnRequest.create({ success, reserveLevel }) };
   };
 
+  const grant = (ID: bigint, TTL: number): CommandBody => ({ $case: 'leaseGrant', leaseGrant: { ID, TTL } });
+  const claim = (key: string, lease: bigint): CommandBody => {
+    const requestPut = { ...put(key, 10).put, lease };
+    const success = [{ request: { $case: 'requestPut', requestPut } }];
+    return { $case: 'txn', txn: TxnRequest.create({ compare: [{ key: requestPut.key }], success }) };
+  };
+
   /** Writes new keys until the member refuses one, and returns the part of the reserve that its engine then uses. */
   async function exhaust(world: World, member: Replica, level: number): Promise<number> {
     for (let number = 0; ; number++) {
@@ -406,9 +414,51 @@ describe('the reserve', () => {
     await using world = await World.start({ limits: { spaceQuotaBytes: 100 * quotaBytes } });
     await world.restart(world.follower, { spaceQuotaBytes: quotaBytes });
     await world.fill(insert);
-    const used = await exhaust(world, world.leader, 2);
+    const used = await exhaust(world, world.leader, 1);
     // The puts that passed the quota before the alarm took a third of the reserve each.
-    assert.ok(used > 0.9 && used < 1.7, `${used} of the reserve is in use`);
+    assert.ok(used > 0.4 && used < 1.2, `${used} of the reserve is in use`);
+  });
+
+  test('takes locks in an emptied store, while the member of the alarm is down and another has restarted', async () => {
+    await using world = await World.start();
+    const { cluster, leader, follower } = world;
+    const absentId = world.members
+      .find((member) => member !== leader && member !== follower)
+      .status().memberId;
+    await cluster.stop(absentId);
+    const alarm = { action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE, memberID: absentId };
+    assert.equal(await world.execute(leader, { $case: 'alarm', alarm }), 'done');
+    await cluster.clock.advance(100);
+    const restarted = await world.restart(follower, {});
+    await cluster.awaitLeader();
+    for (let turn = 1n; turn <= 50n; turn++) {
+      assert.equal(await world.execute(restarted, grant(turn, turn % 2n === 0n ? 30 : 600)), 'done');
+      assert.equal(await world.execute(restarted, claim(`lock/${turn}`, turn)), 'done');
+      assert.equal(
+        await world.execute(restarted, { $case: 'leaseRevoke', leaseRevoke: { id: turn, expiredInTerm: 0 } }),
+        'done',
+      );
+    }
+  });
+
+  test('keeps its last quarter for locks and for a few addresses, when other writes have used the rest', async () => {
+    const largeQuotaBytes = 2_000_000;
+    await using world = await World.start({ members: 1, limits: { spaceQuotaBytes: largeQuotaBytes } });
+    const { leader } = world;
+    await world.fill((number) => put(`live ${number}`, 25_000));
+    const used = () => (leader.store.sizeInUseBytes - largeQuotaBytes) / (largeQuotaBytes / 16);
+    assert.equal(await world.execute(leader, grant(1n, 300)), 'done');
+    for (let number = 0; used() < 0.75; number++) {
+      const success = [{ request: { $case: 'requestPut', requestPut: put(`marked ${number}`, 3000).put } }];
+      await world.execute(leader, { $case: 'txn', txn: TxnRequest.create({ success, reserveLevel: 2 }) });
+      await world.cluster.clock.advance(10);
+    }
+    assert.equal(await world.execute(leader, put('live 0', 1)), 'no-space');
+    const outcomes = [];
+    for (const name of 'abcd')
+      outcomes.push(await world.execute(leader, { $case: 'put', put: { ...put(name, 300).put, lease: 1n } }));
+    assert.deepEqual(outcomes, ['done', 'done', 'done', 'no-space']);
+    assert.equal(await world.execute(leader, claim('leader', 1n)), 'done');
   });
 
   test('is not for the new keys in batches that arrive before the alarm', async () => {

@@ -165,7 +165,7 @@ export class QuotaCompaction implements Feature {
     if (neededBytes <= this.#quotaBytes && !this.#hasAlarm && !this.expectsAlarm) return true;
     // Only under an alarm does the state machine refuse those puts of a batch that must stay out of the reserve.
     if (body.$case === 'putMany' && !this.reserve.isProtected) return false;
-    const level = this.#driver.store.reserveLevelOf(body);
+    const level = this.reserve.levelOf(body);
     return level !== reserveLevels.none && neededBytes <= this.reserve.limitOf(level);
   }
 
@@ -175,7 +175,7 @@ export class QuotaCompaction implements Feature {
    */
   #awaitsAlarm(body: CommandBody): boolean {
     if (!this.#isFull || !this.reserve.exists || this.reserve.isProtected) return false;
-    return body.$case === 'writeBatch' || this.#driver.store.reserveLevelOf(body) !== reserveLevels.none;
+    return body.$case === 'writeBatch' || this.reserve.levelOf(body) !== reserveLevels.none;
   }
 
   /** Whether the history takes so much of the reserve that it must go, although that cannot end the alarm. */

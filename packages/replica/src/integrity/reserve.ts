@@ -1,4 +1,4 @@
-import type { Store } from '@quorate/kv';
+import type { CommandBody, Store } from '@quorate/kv';
 import {
   AlarmType,
   limitWithReserve,
@@ -7,6 +7,9 @@ import {
   reserveRatio,
 } from '@quorate/protocol';
 import type { QuotaMeter } from './quota-meter.ts';
+
+/** A store has few ephemeral keys if each has this much of the reserve. At 1 KiB each, they then take a thirty-second of it. */
+const reserveBytesPerEphemeralKey = 32 * 1024;
 
 /** How much of a member's reserve is in use. */
 export type ReserveUse = { readonly usedBytes: number; readonly sizeBytes: number };
@@ -49,6 +52,11 @@ export class Reserve {
 
   get startBytes(): number {
     return Math.max(this.#quotaBytes, this.#sizeAtAlarm ?? 0);
+  }
+
+  /** How much of this member's reserve a command that takes space may use. */
+  levelOf(body: CommandBody): ReserveLevel {
+    return this.#store.reserveLevelOf(body, Math.floor(this.bytes / reserveBytesPerEphemeralKey));
   }
 
   /** The size up to which a write of this level may fill the engine. */

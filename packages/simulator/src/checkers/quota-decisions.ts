@@ -1,6 +1,6 @@
 import { type CommandBody, type CommandOutcome, type Store, thisMember, toKey } from '@quorate/kv';
 import { emptyStore, ModelQuotas, reserveOf, type StoreState, toStoreResult } from '@quorate/kv/testing';
-import { AlarmType, type Quota } from '@quorate/protocol';
+import { AlarmType, operationsOf, type Quota } from '@quorate/protocol';
 import type { Violation } from '../cluster/run-observer.ts';
 import { rangeRequest, toBytes } from '../workload/requests.ts';
 
@@ -52,6 +52,11 @@ export class QuotaDecisions {
     const before = this.#state;
     const { clusterVersion } = this.#store.versions;
     const hasReserve = clusterVersion >= 7;
+    // The command is judged by the leases as they are before it.
+    const leases = new Map(
+      leasesOfPuts(body).map((id) => [id, this.#store.lease(id) ?? this.#store.emptiedLease(id)]),
+    );
+    const facts = { clusterVersion, leaseOf: (id: bigint) => leases.get(id) };
     const isCounting = this.#store.quotas.uncounted.size > 0;
     const outcome = execute();
     const code = outcome?.ok === false ? outcome.error.code : null;
@@ -59,9 +64,13 @@ export class QuotaDecisions {
     if (hasChanged && isCounting) this.figures.writesWhileCounting += 1;
     if (isFull && this.#store.versions.clusterVersion > clusterVersion) this.figures.raisesWhileFull += 1;
     if (!isRetry && (code === null || code === 'no-space' || code === 'quota-exceeded')) {
-      const halves = isFull && !command.isAcknowledged ? reserveOf(before.records, body) : null;
+      const halves = isFull && !command.isAcknowledged ? reserveOf(before.records, body, facts) : null;
       const lacksSpace = halves !== null && (halves === 0 || !hasReserve);
-      const expected = lacksSpace ? 'no-space' : this.#model.refuses(before, body) ? 'quota-exceeded' : null;
+      const expected = lacksSpace
+        ? 'no-space'
+        : this.#model.refuses(before, body, facts)
+          ? 'quota-exceeded'
+          : null;
       if (code !== expected)
         this.#violated(
           index,
@@ -112,6 +121,13 @@ export class QuotaDecisions {
   #violated(index: number, what: string): void {
     this.violation ??= { property: 'quota-decision', explanation: `at entry ${index}, ${what}` };
   }
+}
+
+function leasesOfPuts(body: CommandBody): bigint[] {
+  if (body.$case !== 'txn') return body.$case === 'put' ? [body.put.lease] : [];
+  return operationsOf(body.txn).flatMap((each) =>
+    each?.$case === 'requestPut' ? each.requestPut.lease : [],
+  );
 }
 
 function describe(quotas: readonly Quota[]): string {

@@ -2,7 +2,7 @@ import type { Quota, QuotaChange } from '@quorate/protocol';
 import type { CommandBody } from '../../commands/command.ts';
 import { toBytes } from '../../key-range.ts';
 import { StoreError } from '../../store-error.ts';
-import { deletedKeyOf, markOf, putsLock, sizeOf, writeOf } from './model-reserve.ts';
+import { coordinationOf, deletedKeyOf, markOf, type ReserveFacts, sizeOf, writeOf } from './model-reserve.ts';
 import { execute } from './store-execution.ts';
 import type { KeyRecord, StoreResult, TransactionOperation } from './store-operation.ts';
 import { text } from './store-protocol.ts';
@@ -64,7 +64,7 @@ export class ModelQuotas {
   }
 
   /** Whether a valid command would grow a prefix beyond a limit. False if the keys give another reason to refuse it. */
-  refuses(state: StoreState, body: CommandBody): boolean {
+  refuses(state: StoreState, body: CommandBody, facts: ReserveFacts): boolean {
     this.#noteLowest(state.records);
     const operation = this.size === 0 ? null : writeOf(body);
     if (operation === null) return false;
@@ -72,7 +72,7 @@ export class ModelQuotas {
     if (result.type === 'refused') return false;
     const executed = executedOf(operation, result);
     const puts = executed.filter((each) => each.type === 'put' || each.type === 'increment');
-    const halves = body.$case === 'txn' && puts.every(putsLock) ? 2 : markOf(body);
+    const halves = Math.max(coordinationOf(operation, executed, facts), markOf(body));
     // The deletion of a range makes no room.
     const judged = new Set([...puts.map(({ key }) => key), ...executed.map(deletedKeyOf)]);
     const exceeds = (limit: number | undefined, lowest: number, used: number, growth: number): boolean => {

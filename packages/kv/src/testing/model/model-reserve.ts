@@ -5,15 +5,28 @@ import { toStoreOperation } from './store-protocol.ts';
 import { findRecord } from './store-state.ts';
 
 /** The halves of the reserve that a write may use. */
-export type ReserveHalves = 0 | 1 | 2;
+export type ReserveHalves = 0 | 1 | 1.5 | 2;
+
+/** What the reserve depends on besides the keys. */
+export type ReserveFacts = {
+  readonly clusterVersion: number;
+  /** The granted TTL of a lease, and its end if it is a wall-clock lease, which may be emptied. Undefined if it has ended. */
+  leaseOf(id: bigint): { readonly ttlSeconds: number; readonly endDateMs?: number | undefined } | undefined;
+};
 
 /**
  * The table of the reserve in docs/operating/space.md, for a valid command that is no batch. Null if the command takes
  * no space, so that no alarm concerns it.
  */
-export function reserveOf(records: readonly KeyRecord[], body: CommandBody): ReserveHalves | null {
+export function reserveOf(
+  records: readonly KeyRecord[],
+  body: CommandBody,
+  facts: ReserveFacts,
+): ReserveHalves | null {
+  const isVersion8 = facts.clusterVersion >= 8;
   if (body.$case === 'leaseGrant') {
     const { ID, TTL, forKeys } = body.leaseGrant;
+    if (isVersion8 && isOwnershipLease(ID)) return 2;
     return TTL > 300 || (forKeys === true && !isOwnershipLease(ID)) ? 1 : 2;
   }
   const operation = writeOf(body);
@@ -22,8 +35,47 @@ export function reserveOf(records: readonly KeyRecord[], body: CommandBody): Res
   if (!parts.some(({ type }) => type === 'put' || type === 'increment')) return null;
   const growth =
     operation.type === 'transaction' ? growthOf(records, operation, []) : growthOfPut(records, operation);
-  const unmarked = parts.some((part) => part.type === 'put' && part.ttlSeconds !== undefined) ? 1 : 2;
-  return Math.max(markOf(body), growth > 0 ? 0 : unmarked) as ReserveHalves;
+  const setsTtl = parts.some((part) => part.type === 'put' && part.ttlSeconds !== undefined);
+  const overwrite = setsTtl ? 1 : isVersion8 ? 1.5 : 2;
+  return Math.max(
+    markOf(body),
+    coordinationOf(operation, parts, facts),
+    growth > 0 ? 0 : overwrite,
+  ) as ReserveHalves;
+}
+
+/** What these parts of an operation may use because they put only locks and ephemeral keys. */
+export function coordinationOf(
+  operation: TransactionOperation,
+  parts: readonly TransactionOperation[],
+  facts: ReserveFacts,
+): ReserveHalves {
+  const puts = parts.filter((part) => part.type === 'put' || part.type === 'increment');
+  if (operation.type !== 'transaction') return putsEphemeralKey(operation, facts) ? 1 : 0;
+  if (puts.every(putsLock)) return 2;
+  if (!puts.every((put) => putsLock(put) || putsEphemeralKey(put, facts))) return 0;
+  const [put, another] = puts;
+  if (put === undefined || another !== undefined || !operation.success.includes(put)) return 1;
+  const isIfAbsent = operation.compares.some(
+    ({ range, target, relation, operand }) =>
+      range.type === 'key' &&
+      range.key === put.key &&
+      ['version', 'create', 'mod'].includes(target) &&
+      ['equal 0', 'less 1'].includes(`${relation} ${operand}`),
+  );
+  return isIfAbsent ? 2 : 1;
+}
+
+function putsEphemeralKey(operation: TransactionOperation, facts: ReserveFacts): boolean {
+  if (facts.clusterVersion < 8 || operation.type !== 'put' || operation.ttlSeconds !== undefined)
+    return false;
+  const { key, value, lease: id, ignoreValue } = operation;
+  if (id === 0n || ignoreValue || key.length + value.length > 1024) return false;
+  const lease = facts.leaseOf(id);
+  return (
+    lease === undefined ||
+    (lease.ttlSeconds <= 300 && (lease.endDateMs === undefined || isOwnershipLease(id)))
+  );
 }
 
 /** What a client has asked for in its transaction. */
@@ -40,7 +92,7 @@ export function writeOf(body: CommandBody): TransactionOperation | null {
 }
 
 /** Whether an operation of a transaction puts a small key that is named after its lease. */
-export function putsLock(operation: TransactionOperation): boolean {
+function putsLock(operation: TransactionOperation): boolean {
   if (operation.type !== 'put' || operation.lease === 0n || operation.ttlSeconds !== undefined) return false;
   const { key, value, lease } = operation;
   return (

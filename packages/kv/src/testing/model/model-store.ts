@@ -18,7 +18,7 @@ import { StoreError, type StoreErrorCode } from '../../store-error.ts';
 import { ModelAuth } from './model-auth.ts';
 import type { ModelOutcome, ModelReply } from './model-outcome.ts';
 import { ModelQuotas } from './model-quotas.ts';
-import { type ReserveHalves, reserveOf } from './model-reserve.ts';
+import { type ReserveFacts, type ReserveHalves, reserveOf } from './model-reserve.ts';
 import { ModelSessions } from './model-sessions.ts';
 import { execute } from './store-execution.ts';
 import type { KeyRecord, StoreResult } from './store-operation.ts';
@@ -63,7 +63,7 @@ export class ModelStore {
 
   /** How much of the reserve a valid command may use. Null if it takes no space. */
   reserveOf(body: CommandBody): ReserveHalves | null {
-    const halves = reserveOf(this.#state.records, body);
+    const halves = reserveOf(this.#state.records, body, this.#reserveFacts);
     return halves === null || this.#version >= 7 ? halves : 0;
   }
 
@@ -292,13 +292,23 @@ export class ModelStore {
     return cleared;
   }
 
+  get #reserveFacts(): ReserveFacts {
+    return {
+      clusterVersion: this.#version,
+      leaseOf: (id) => {
+        const lease = this.leases.get(id);
+        return lease === undefined ? this.emptied.get(id) : { ...lease, ...this.wallClockEnds.get(id) };
+      },
+    };
+  }
+
   #checkSpace(body: CommandBody): void {
     const isFull = [...this.#alarms].some((one) => one.startsWith(`${AlarmType.NOSPACE} `));
     if (isFull && !this.#isAcknowledged && this.reserveOf(body) === 0) throw new StoreError('no-space');
   }
 
   #checkQuotas(body: CommandBody): void {
-    if (this.#quotas.refuses(this.#state, body)) throw new StoreError('quota-exceeded');
+    if (this.#quotas.refuses(this.#state, body, this.#reserveFacts)) throw new StoreError('quota-exceeded');
   }
 
   #header(): ResponseHeader {
