@@ -565,6 +565,24 @@ test('force-new-cluster changes nothing in a refused start, and acts again only 
   assert.deepEqual(counts, [1, 2, 2, 1]);
 });
 
+test('a forced start answers probes while it waits for the owners of locks, and can be cancelled', async () => {
+  const directory = await newDirectory();
+  const old = await start(alone(directory));
+  await clientOf(old).lease.leaseGrant({ ID: 1n, TTL: 300 });
+  await old.close();
+  const url = `http://127.0.0.1:${await freePort()}`;
+  const configuration = alone(directory, { 'force-new-cluster': 'true', 'listen-client-urls': url });
+  const [controller, waits] = [new AbortController(), Promise.withResolvers<string>()];
+  const options = { logger: new RecordingLogger(), version: '0.0.0-test', signal: controller.signal };
+  const starting = startServer(configuration, { ...options, onWaiting: waits.resolve });
+  assert.match(await Promise.race([waits.promise, starting]), /^waiting \d+ s, because the owners/);
+  const statusOf = async (path: string) => (await fetch(url + path)).status;
+  assert.deepEqual([await statusOf('/livez'), await statusOf('/readyz')], [200, 503]);
+  controller.abort();
+  await assert.rejects(starting, { code: 'start-cancelled' });
+  await assert.rejects(start(alone(directory)), /did not finish/);
+});
+
 test('one port serves with and without TLS, and host-whitelist holds only without', async () => {
   const port = await freePort();
   const urls = [`http://127.0.0.1:${port}`, `https://127.0.0.1:${port}`];

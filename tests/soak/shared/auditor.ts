@@ -116,7 +116,7 @@ export class Auditor {
     for (const { revision, listing, expected } of this.#audits) {
       await restoreMemberAt(
         { dataDir },
-        { url: this.#cluster.backupUrl, revision, bumpRevision: 1_000_000_000 },
+        { url: this.#cluster.backupUrl, revision, bumpRevision: 1_000_000_000, wait: false },
       );
       const restored = await listDirectory(dataDir);
       compare(this.#backedUp, expected, restored, `in the restore of revision ${revision}`);

@@ -88,6 +88,10 @@ async function recover(options: RecoverOptions, cli: Invocation): Promise<void> 
       await write(context.stderr, `${describeComparison(comparison)}\n${warning(lost, comparison)}`);
       return options.yes === true || confirm(context);
     },
+  }).catch((cause: unknown) => {
+    throw context.signal?.aborted === true
+      ? new CliError('interrupted; run the command again', { cause })
+      : cause;
   });
   if (forced === null) throw new CliError('nothing was changed');
   const clusterId = formatId(forced.clusterId);

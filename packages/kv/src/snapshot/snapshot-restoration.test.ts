@@ -16,7 +16,7 @@ import { StoreDriver } from '../testing/store-driver.ts';
 /** Twenty keys with three versions each, five of them deleted; a lease, an alarm and a member. */
 function usedStore(): StoreDriver {
   const driver = new StoreDriver();
-  driver.execute({ $case: 'leaseGrant', leaseGrant: { ID: 7n, TTL: 60 } });
+  driver.execute({ $case: 'leaseGrant', leaseGrant: { ID: 7n, TTL: 3_600 } });
   for (let round = 0; round < 3; round += 1) {
     for (let key = 0; key < 20; key += 1) driver.put(`key ${key}`, `value ${round}`);
   }
@@ -73,7 +73,7 @@ test('a restored store has the whole history, and no data about the old members'
   assert.equal(store.revision, driver.store.revision);
   assert.deepEqual(store.alarms(), []);
   assert.equal(store.memberAttributes().size, 0);
-  assert.equal(store.lease(7n)?.ttlSeconds, 60);
+  assert.equal(store.lease(7n)?.ttlSeconds, 3_600);
   for (const revision of [5, 30, 60, driver.store.revision]) {
     const all = ['\x00', '\x00', { revision }] as const;
     assert.deepEqual(new StoreDriver(store).range(...all).kvs, driver.range(...all).kvs);
