@@ -189,6 +189,40 @@ describe('the npm client etcd3', () => {
     await client.put('one').value('by anybody');
   });
 
+  test('logs in again after its password is set again or its user is replaced, and its watch misses nothing', async () => {
+    const hosts = [...cluster.endpoints];
+    const root = new Etcd3({ hosts, auth: { username: 'root', password: 'secret' } });
+    const ada = new Etcd3({ hosts, auth: { username: 'ada', password: 'word' } });
+    const replaceUser = async (): Promise<void> => {
+      await root.user('ada').delete();
+      await root.user('ada').create('word');
+      await root.user('ada').addRole('reader');
+    };
+    await client.auth.authEnable();
+    try {
+      const seen: string[] = [];
+      const watcher = await ada.watch().key('shared/1').create();
+      watcher.on('put', ({ value }) => seen.push(value.toString()));
+      await root.put('shared/1').value('first');
+      await eventually('the watch works', () => assert.deepEqual(seen, ['first']));
+      for (const [value, endLogin] of [
+        ['second', async () => root.user('ada').setPassword('word')],
+        ['third', replaceUser],
+      ] as const) {
+        await endLogin();
+        await root.put('shared/1').value(value);
+        assert.equal(await ada.get('shared/1').string(), value);
+        await eventually('the watch has resumed', () => assert.equal(seen.at(-1), value));
+      }
+      assert.deepEqual(seen, ['first', 'second', 'third']);
+      await watcher.cancel();
+    } finally {
+      await root.auth.authDisable();
+      root.close();
+      ada.close();
+    }
+  });
+
   test('goes on when a member is killed', async () => {
     const leader = await cluster.leader();
     await leader.kill();

@@ -16,6 +16,7 @@ export type EtcdOptions = {
   readonly peerPort?: number;
   /** With these, clients reach it by `https`. */
   readonly tlsFlags?: readonly string[];
+  readonly flags?: readonly string[];
 };
 
 /** A member of etcd alone, with its data in a temporary directory. */
@@ -38,9 +39,9 @@ export class EtcdProcess implements AsyncDisposable {
   static async start(options: EtcdOptions = {}): Promise<EtcdProcess> {
     const [one = 0, other = 0] = await freePorts(2);
     const { endpoint = `127.0.0.1:${one}`, peerPort = other } = options;
-    const { release = debianEtcd, snapshot, tlsFlags = [] } = options;
+    const { release = debianEtcd, snapshot, tlsFlags = [], flags = [] } = options;
     const directory = await TemporaryDirectory.create();
-    const etcd = new EtcdProcess({ release, snapshot, endpoint, peerPort, tlsFlags }, directory);
+    const etcd = new EtcdProcess({ release, snapshot, endpoint, peerPort, tlsFlags, flags }, directory);
     try {
       if (snapshot !== undefined) {
         await succeed(release.etcdutl, ['snapshot', 'restore', snapshot, ...etcd.#identity]);
@@ -66,7 +67,7 @@ export class EtcdProcess implements AsyncDisposable {
   /** Kills it if it runs, starts it with its data, and waits until it serves clients. */
   async restart(): Promise<void> {
     await this.#command?.[Symbol.asyncDispose]();
-    const { release, tlsFlags } = this.#options;
+    const { release, tlsFlags, flags } = this.#options;
     const clientUrl = `${tlsFlags.length === 0 ? 'http' : 'https'}://${this.endpoint}`;
     this.#command = new RunningCommand(release.etcd, [
       ...this.#identity,
@@ -77,6 +78,7 @@ export class EtcdProcess implements AsyncDisposable {
       // A member alone waits for one election, and cannot lose it.
       ...['--heartbeat-interval=20', '--election-timeout=100'],
       ...tlsFlags,
+      ...flags,
     ]);
     await this.#command.prints(/ready to serve client requests/);
   }

@@ -52,7 +52,7 @@ out-of-order | failed-precondition | quorate: a predecessor of the write has not
 too-many-sessions | resource-exhausted | quorate: too many sessions are open | none
 too-many-answers | resource-exhausted | quorate: too many answers are kept for this client; say which ones it has received | none
 permission-denied | permission-denied | etcdserver: permission denied | none
-auth-revision-old | invalid-argument | etcdserver: revision of auth store is old | none
+auth-revision-old | unauthenticated | etcdserver: invalid auth token | none
 root-user-missing | failed-precondition | etcdserver: root user does not exist | none
 root-role-missing | failed-precondition | etcdserver: root user does not have root role | none
 user-name-empty | invalid-argument | etcdserver: user name is empty | none

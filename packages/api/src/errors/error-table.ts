@@ -12,6 +12,9 @@ export type WireError = {
   readonly outcome: Outcome;
 };
 
+/** The answer to every login that has ended. It is the only one after which all of etcd's clients log in again. */
+const invalidToken = refused('unauthenticated', 'etcdserver: invalid auth token');
+
 /** Errors of the state machine. */
 export const storeErrors: Readonly<Record<StoreErrorCode, WireError>> = {
   'key-not-provided': refused('invalid-argument', 'etcdserver: key is not provided'),
@@ -79,7 +82,7 @@ export const storeErrors: Readonly<Record<StoreErrorCode, WireError>> = {
     'quorate: too many answers are kept for this client; say which ones it has received',
   ),
   'permission-denied': refused('permission-denied', 'etcdserver: permission denied'),
-  'auth-revision-old': refused('invalid-argument', 'etcdserver: revision of auth store is old'),
+  'auth-revision-old': invalidToken,
   'root-user-missing': refused('failed-precondition', 'etcdserver: root user does not exist'),
   'root-role-missing': refused('failed-precondition', 'etcdserver: root user does not have root role'),
   'user-name-empty': refused('invalid-argument', 'etcdserver: user name is empty'),
@@ -185,7 +188,7 @@ export const authErrors: Readonly<Record<AuthErrorCode, WireError>> = {
     'etcdserver: authentication failed, invalid user ID or password',
   ),
   'not-logged-in': refused('invalid-argument', 'etcdserver: user name is empty'),
-  'invalid-token': refused('unauthenticated', 'etcdserver: invalid auth token'),
+  'invalid-token': invalidToken,
   // After this status, clients log in again and reopen the stream.
   'login-ended': refused('unavailable', 'quorate: the login with which the stream was opened has ended'),
   'protected-mode': refused(

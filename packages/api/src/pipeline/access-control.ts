@@ -191,9 +191,13 @@ export class AccessControl {
 
   #check(rule: AccessRule, author: Author | undefined): void {
     const { auth } = this.#options.member.store;
-    if (rule.takesAnyCertificate === true && author !== undefined && 'isCertified' in author) return;
-    if (rule.needs === 'login') auth.rightsOf(author);
-    else if (rule.needs === 'root') auth.requireRoot(author);
+    const isCertified = author !== undefined && 'isCertified' in author;
+    if (rule.needs === 'nothing' || (rule.takesAnyCertificate === true && isCertified)) return;
+    // A login ends with its user. The state machine cannot tell it from a certificate, and denies the permission.
+    if (auth.isEnabled && author !== undefined && !isCertified && !auth.users.has(author.user))
+      throw new StoreError('auth-revision-old');
+    if (rule.needs === 'root') auth.requireRoot(author);
+    else auth.rightsOf(author);
   }
 
   #endForbidden(): void {

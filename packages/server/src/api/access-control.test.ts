@@ -222,7 +222,7 @@ test('another password ends the logins with the old one', async () => {
   await using member = await GuardedMember.open();
   const { client } = member.frontend;
   await client.auth.userChangePassword({ name: 'ada', password: 'new', hashedPassword: '' }, member.root);
-  await assert.rejects(client.kv.range(get('ada/1'), member.ada), /revision of auth store is old/);
+  await assert.rejects(client.kv.range(get('ada/1'), member.ada), /invalid auth token/);
   const { token } = await client.auth.authenticate({ name: 'ada', password: 'new' });
   await client.kv.range(get('ada/1'), { metadata: { token } });
 });
@@ -541,7 +541,8 @@ test('a certificate whose name is no user shows status, members and alarms, and 
       await access.identify(accessRules.get(path), caller, call);
       await access.authorize(accessRules.get(path), caller.author, call).then(
         () => paths.push(path),
-        (error: unknown) => assert.match(String(error), /has no permission/),
+        (error: unknown) =>
+          assert.match(String(error), token === null ? /has no permission/ : /log in again/),
       );
     }
     return paths;

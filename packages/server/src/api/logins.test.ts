@@ -21,8 +21,29 @@ test('without a leader the users of the member decide, and such a login ends wit
   await assert.rejects(client.kv.range({ ...get('secret'), serializable: true }, ada), /no leader/);
   solo.failure = null;
   await client.auth.userChangePassword({ name: 'ada', password: 'new', hashedPassword: '' }, member.root);
-  await assert.rejects(client.kv.put(put('ada/1'), ada), /revision of auth store is old/);
-  await assert.rejects(client.kv.range(get('ada/1'), ada), /revision of auth store is old/);
+  await assert.rejects(client.kv.put(put('ada/1'), ada), /invalid auth token/);
+  await assert.rejects(client.kv.range(get('ada/1'), ada), /invalid auth token/);
+});
+
+test('the token of a deleted user is invalid, also when the name is used again', async () => {
+  await using member = await GuardedMember.open();
+  const { auth, kv, maintenance } = member.frontend.client;
+  const { root, ada } = member;
+  const invalid = { code: 16, details: 'etcdserver: invalid auth token' };
+  const assertRefused = async (): Promise<void> => {
+    await assert.rejects(kv.range(get('ada/1'), ada), invalid);
+    await assert.rejects(kv.put(put('ada/1'), ada), invalid);
+    await assert.rejects(maintenance.status({}, ada), invalid);
+    await assert.rejects(auth.userList({}, ada), invalid);
+  };
+  await auth.userDelete({ name: 'ada' }, root);
+  await assertRefused();
+  await auth.userAdd(
+    { name: 'ada', password: 'password of ada', hashedPassword: '', options: undefined },
+    root,
+  );
+  await auth.userGrantRole({ user: 'ada', role: 'root' }, root);
+  await assertRefused();
 });
 
 test('no change locks all administrators out', async () => {

@@ -34,7 +34,7 @@ for (const [what, lose] of Object.entries(losses)) {
     const places = (): readonly (number | undefined)[] =>
       [2n, 3n, 4n].map((id) => solo.store.lease(id)?.keys.size);
     const { key } = await lock(1n, root);
-    const refusal = what === 'the password' ? /revision of auth store is old/ : /permission denied/;
+    const refusal = what === 'the password' ? /invalid auth token/ : /permission denied/;
     const refused = Promise.all([
       assert.rejects(lock(2n, ada), refusal),
       assert.rejects(client.election.campaign({ name, lease: 3n, value: name }, ada), refusal),
