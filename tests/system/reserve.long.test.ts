@@ -1,6 +1,7 @@
 // The client's locks, leaders, registrations and jobs in a full store, and in a full prefix.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { clusterVersionMax } from '@quorate/kv';
 import { openMember, operation, type QuorateClient } from 'quorate';
 import { eventually } from './harness/eventually.ts';
 import { missingRelease, Release } from './harness/releases.ts';
@@ -113,7 +114,7 @@ test('a full cluster gets its reserve when its version is raised under the alarm
   await fill(client, 'database-full');
   await assert.rejects(client.lock('lock', ttl), { code: 'database-full' });
   await assert.rejects(client.quotas.list(), { code: 'cluster-version-too-low', hint: /raise/ });
-  assert.equal(await client.raiseClusterVersion(), 7);
+  assert.equal(await client.raiseClusterVersion(), clusterVersionMax);
   await cluster.catchUp();
   await coordinate(client, 'database-full');
 });

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
+import { clusterVersionMax } from '@quorate/kv';
 import { runCommand, succeed } from './harness/command.ts';
 import { eventually } from './harness/eventually.ts';
 import { missingRelease, Release } from './harness/releases.ts';
@@ -207,7 +208,9 @@ describe('the host of a shared directory', {
       new RegExp(`process ${old.pid} shares the directory`),
     );
     await old.end('close');
-    await eventually('the version rises', async () => assert.equal(await host.call('raiseVersion'), 7));
+    await eventually('the version rises', async () =>
+      assert.equal(await host.call('raiseVersion'), clusterVersionMax),
+    );
     assert.equal(await script.call('increment', 'n'), 2);
   });
 
