@@ -5,8 +5,11 @@ import { join, relative } from 'node:path';
 import { describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { parseObjectName } from '@quorate/backup';
+import { openSource } from '@quorate/backup/source';
 import { QuorateClient } from '@quorate/client';
+import { MemoryEngine, Store } from '@quorate/kv';
 import { formatVersionMax } from '@quorate/storage';
+import { NodeFileSystem } from '@quorate/storage/node';
 import {
   type EmbeddedMember,
   openMember,
@@ -29,6 +32,7 @@ import {
   root,
   unorderedKey,
   unpack,
+  type UserLease,
 } from '../fixtures/fixture.ts';
 import { eventually, rejectsWithCode } from './harness/eventually.ts';
 import { earlierReleases } from './harness/releases.ts';
@@ -129,6 +133,30 @@ for (const name of names.filter((each) => formatOf(each) > 1)) {
         assert.equal((await client.put('after', 'the restore')).revision, expected.content.revision + 1);
       });
     }
+
+    if (formatOf(name) < 8) return;
+    test('loses only its ephemeral keys in a restore with a bump', async () => {
+      await using directory = await TemporaryDirectory.create();
+      await unpack(join(fixtures, name, 'memory'), directory.path);
+      const { content, userLeases } = await readJson(join(directory.path, 'expected.json'));
+      const options = { name: 'm1', dataDir: join(directory.path, 'restored'), engine: 'memory' } as const;
+      await restoreMember(options, { file: join(directory.path, 'backup'), bumpRevision: 1e14, wait: false });
+      await using member = await open(options);
+      await using client = connect(member, root);
+      const ephemeral = userLeases.filter(({ user }) => user === null).map(({ key }) => key);
+      assert.equal(ephemeral.length, 2);
+      assert.deepEqual(
+        await Array.fromAsync(client.range({ prefix: '' }), (entry) => entry.keyText()),
+        content.history
+          .at(-1)
+          .map(([key]) => key)
+          .filter((key) => !ephemeral.includes(key)),
+      );
+      await checkUsersOfLeases(
+        member,
+        userLeases.filter(({ user }) => user !== null),
+      );
+    });
   });
 }
 
@@ -162,7 +190,7 @@ for (const name of (await readdir(fixtures)).filter((each) => each.startsWith('c
     assert(segments.length >= 2);
     for (const { index, revision, wallMs } of segments) {
       const options = { name: 'm1', dataDir: join(directory.path, `${index}`), engine: 'memory' } as const;
-      const moment = { url: pathToFileURL(bucket), at: new Date(wallMs), bumpRevision: 1e14 };
+      const moment = { url: pathToFileURL(bucket), at: new Date(wallMs), bumpRevision: 1e14, wait: false };
       assert.equal((await restoreMemberAt(options, moment)).revision, revision + 1e14);
     }
   });
@@ -205,7 +233,7 @@ async function checkRaised(options: OpenMemberOptions, expected: Expected, forma
 /** Compares history, leases, users and quotas with what the release had. Returns a client that may do everything. */
 async function checkContent(
   member: EmbeddedMember,
-  { compactedRevision, content, quotas, refusedStamps = [] }: Expected,
+  { compactedRevision, content, quotas, refusedStamps = [], userLeases }: Expected,
   hasDefaultRetention = false,
 ): Promise<QuorateClient> {
   const hasUsers = content.users !== null;
@@ -223,7 +251,23 @@ async function checkContent(
     const { token } = await post(`${url}/v3/auth/authenticate`, root);
     await assert.rejects(putInSession(url, token, stamp, closedPrefix), new RegExp(closedPrefix));
   }
+  if (userLeases !== undefined) await checkUsersOfLeases(member, userLeases);
   const { history } = await client.diagnose(url);
   assert.equal(history?.rule, hasDefaultRetention ? 'default' : 'unset');
   return client;
+}
+
+/** No call shows the user of a lease, so this reads a snapshot of the member. */
+async function checkUsersOfLeases(member: EmbeddedMember, leases: readonly UserLease[]): Promise<void> {
+  await using directory = await TemporaryDirectory.create();
+  const path = join(directory.path, 'snapshot');
+  await member.saveBackup(path);
+  await using source = await openSource({ fileSystem: new NodeFileSystem(), path }, { progress: () => {} });
+  const store = Store.open(new MemoryEngine());
+  await store.install(source.content(), async () => undefined);
+  const found = leases.map(({ id }) => {
+    const { user = null, keys } = store.lease(BigInt(id)) ?? assert.fail(`the lease ${id} is gone`);
+    return { id, user, key: [...keys][0] ?? null };
+  });
+  assert.deepEqual(found, leases);
 }
