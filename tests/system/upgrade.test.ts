@@ -1,6 +1,6 @@
 // Opens what earlier releases have written: see tests/fixtures/main.ts.
 import assert from 'node:assert/strict';
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
@@ -153,7 +153,7 @@ for (const name of names.filter((each) => formatOf(each) > 1)) {
           .filter((key) => !ephemeral.includes(key)),
       );
       await checkUsersOfLeases(
-        member,
+        client,
         userLeases.filter(({ user }) => user !== null),
       );
     });
@@ -251,17 +251,20 @@ async function checkContent(
     const { token } = await post(`${url}/v3/auth/authenticate`, root);
     await assert.rejects(putInSession(url, token, stamp, closedPrefix), new RegExp(closedPrefix));
   }
-  if (userLeases !== undefined) await checkUsersOfLeases(member, userLeases);
+  if (userLeases !== undefined) await checkUsersOfLeases(client, userLeases);
   const { history } = await client.diagnose(url);
   assert.equal(history?.rule, hasDefaultRetention ? 'default' : 'unset');
   return client;
 }
 
 /** No call shows the user of a lease, so this reads a snapshot of the member. */
-async function checkUsersOfLeases(member: EmbeddedMember, leases: readonly UserLease[]): Promise<void> {
+async function checkUsersOfLeases(client: QuorateClient, leases: readonly UserLease[]): Promise<void> {
   await using directory = await TemporaryDirectory.create();
   const path = join(directory.path, 'snapshot');
-  await member.saveBackup(path);
+  await writeFile(
+    path,
+    (await Array.fromAsync(client.snapshot())).map(({ bytes }) => bytes),
+  );
   await using source = await openSource({ fileSystem: new NodeFileSystem(), path }, { progress: () => {} });
   const store = Store.open(new MemoryEngine());
   await store.install(source.content(), async () => undefined);
