@@ -17,6 +17,7 @@ const commandOfVersion = {
   5: sessionCommand,
   6: sessionCommand,
   7: quotaCommand,
+  8: quotaCommand,
 };
 
 for (const { commit, version } of earlierReleases) {
