@@ -168,7 +168,7 @@ test('a worker with a cache sees the jobs that a restore brings back', async (co
   }
   const restored = { dataDir: join(folder, 'new'), engine, listenClientUrls: member.clientUrls };
   await member.close();
-  await restoreMember(restored, { file, bumpRevision: 1_000_000 });
+  await restoreMember(restored, { file, bumpRevision: 1_000_000, wait: false });
   member = await openMember(restored);
   assert.equal(await queue.getWaitingCount(), 150);
   for (let id = 1; id <= 30; id += 1) assert.equal(await fetchJob(), String(id));

@@ -39,8 +39,8 @@ test('initial members get the same bytes, from a snapshot of etcd or its data di
     '/saved': snapshot,
     '/etcd/member/snap/db': snapshot.subarray(0, -32),
   });
-  const { etcd, clusterId, bumpRevision, ...summary } = await restore(fileSystem, '/saved', 'n1');
-  assert.equal(bumpRevision, 0);
+  const { etcd, clusterId, bumpRevision, revoked, ...summary } = await restore(fileSystem, '/saved', 'n1');
+  assert.deepEqual([bumpRevision, revoked.leases], [0, 0]);
   assert.equal(etcd?.hashKv, 1_111_618_204);
   assert.equal((await restore(fileSystem, '/etcd', 'n2')).clusterId, clusterId);
   const written = await writtenBy(fileSystem, 'n1');

@@ -90,14 +90,16 @@ test('a later recovery of another copy begins above the first one, under another
 });
 
 test('with a clock before 2027, a recovery adds a billion, and warns', async () => {
-  const forced = await recover((await survivor()).options, { clock: { wallMs: () => 0 } });
+  const forced = await recover((await survivor()).options, {
+    clock: { monotonicMs: () => 0, wallMs: () => 0 },
+  });
   assert.equal(forced.revision, billion + 5);
   assert.match(describeBump(forced), /went beyond that revision, repeat this one with a larger bump/);
 });
 
 test('with a clock past 2057, a recovery needs a bump, which counts alone', async () => {
   const { disk, options } = await survivor();
-  const clock = { wallMs: () => Date.UTC(2058, 0) };
+  const clock = { monotonicMs: () => 0, wallMs: () => Date.UTC(2058, 0) };
   const { operations } = disk;
   await assert.rejects(recover(options, { clock }), {
     name: 'ConfigurationError',
