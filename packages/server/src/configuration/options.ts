@@ -175,7 +175,7 @@ export const options = {
     default: false,
     summary: 'Turns this member and its data into a new single-member cluster.',
     reason:
-      'Use it when the majority is lost for good; `quorate recover` does the same and asks first. Writes that only the other members had are lost, and those members must never run with their data again. It acts once, and again only after a start without it.',
+      'Use it when the majority is lost for good; `quorate recover` does the same and asks first. Writes that only the other members had are lost, and those members must never run with their data again. It removes ephemeral keys such as locks, and the start waits until their TTL has passed. It acts once, and again only after a start without it.',
   }),
   initialClusterToken: option({
     name: 'initial-cluster-token',
