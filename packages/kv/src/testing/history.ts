@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type Author, RangeRequest, type TxnRequest } from '@quorate/protocol';
+import { type Author, isGrantedLease, RangeRequest, type TxnRequest } from '@quorate/protocol';
 import fc from 'fast-check';
 import { validateCommand } from '../apply/validation.ts';
 import { thisMember } from '../commands/this-member.ts';
@@ -99,7 +99,7 @@ export const histories: fc.Arbitrary<readonly HistoryStep[]> = fc
   .tuple(
     historiesOf(sessionCommand, fc.constant(thisMember)),
     fc.constantFrom(0, 0, 10, Infinity),
-    fc.constantFrom(5, 7),
+    fc.constantFrom(5, 7, 8),
   )
   .map(([history, at, version]) => history.toSpliced(at, 0, raise(version)));
 
@@ -117,10 +117,9 @@ export const quotaHistories: fc.Arbitrary<readonly HistoryStep[]> = fc
   ]);
 
 /** Histories in which users must log in, and permissions change. */
-export const guardedHistories: fc.Arbitrary<readonly HistoryStep[]> = historiesOf(
-  authoredCommand,
-  author,
-).map((history) => [{ type: 'commands', commands: authenticationEnabled }, ...history]);
+export const guardedHistories: fc.Arbitrary<readonly HistoryStep[]> = fc
+  .tuple(historiesOf(authoredCommand, author), fc.constantFrom([], [raise(8)]))
+  .map(([history, raises]) => [...raises, { type: 'commands', commands: authenticationEnabled }, ...history]);
 
 export const storeOptions: fc.Arbitrary<StoreOptions> = fc.record({
   commitMaxEntries: fc.integer({ min: 1, max: 8 }),
@@ -320,6 +319,21 @@ export class HistoryRun {
         this.#model.wallClockEnds.get(id),
       );
       assert.deepEqual([...keys].sort(), this.#model.keysOf(id));
+    }
+    this.#compareLeaseUsers();
+  }
+
+  #compareLeaseUsers(): void {
+    const { leaseUsers, wallClockEnds } = this.#model;
+    for (const { id, user } of this.#store.leases()) assert.equal(user, leaseUsers.get(id));
+    const keyless = [...leaseUsers].filter(([id]) => this.#model.keysOf(id).length === 0);
+    for (const user of new Set(['', ...leaseUsers.values()])) {
+      for (const isGranted of [true, false]) {
+        const counted = keyless.filter(
+          ([id, name]) => name === user && isGrantedLease({ id, ...wallClockEnds.get(id) }) === isGranted,
+        );
+        assert.equal(this.#store.keylessLeases(user, isGranted), counted.length);
+      }
     }
   }
 
