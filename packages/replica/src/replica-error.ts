@@ -9,6 +9,7 @@ import { carryAdvice, type Wording } from '@quorate/text';
  * - `timed-out`: a read was not finished before the deadline, or a leadership transfer did not succeed.
  * - `overloaded`: too many requests are waiting. A write has no effect.
  * - `request-too-large`: the command exceeds the limit. It has no effect.
+ * - `too-many-leases`: the user has too many long leases that hold no key. The grant has no effect.
  * - `cancelled`: the caller cancelled the request. A write may take effect.
  * - `stopped`: the member is stopping. A write that was proposed is answered `unknown-outcome` instead.
  * - `disk-hung`: the member's disk does not answer, and other members are healthy. Writes are answered as for
@@ -37,6 +38,7 @@ export const replicaErrorCodes = [
   'timed-out',
   'overloaded',
   'request-too-large',
+  'too-many-leases',
   'cancelled',
   'stopped',
   'disk-hung',

@@ -71,6 +71,7 @@ unknown-outcome | unavailable | etcdserver: request timed out, possibly due to p
 timed-out | unavailable | etcdserver: request timed out | none
 overloaded | resource-exhausted | etcdserver: too many requests | none
 request-too-large | invalid-argument | etcdserver: request is too large | none
+too-many-leases | failed-precondition | quorate: too many leases of this user last more than 300 seconds and hold no key; revoke the unused ones, wait until they expire, or grant shorter ones | none
 cancelled | cancelled | etcdserver: request canceled | unknown
 stopped | unavailable | etcdserver: server stopped | none
 disk-hung | unavailable | quorate: the disk of this member does not answer; use another member | none

@@ -116,6 +116,11 @@ export const replicaErrors: Readonly<Record<ReplicaErrorCode, WireError>> = {
   'timed-out': refused('unavailable', 'etcdserver: request timed out'),
   overloaded: refused('resource-exhausted', 'etcdserver: too many requests'),
   'request-too-large': refused('invalid-argument', 'etcdserver: request is too large'),
+  // etcd has no such limit. Not `resource-exhausted`, which clients take for an overload, and retry.
+  'too-many-leases': refused(
+    'failed-precondition',
+    'quorate: too many leases of this user last more than 300 seconds and hold no key; revoke the unused ones, wait until they expire, or grant shorter ones',
+  ),
   cancelled: { status: 'cancelled', message: 'etcdserver: request canceled', outcome: 'unknown' },
   stopped: refused('unavailable', 'etcdserver: server stopped'),
   // etcd has no such error.

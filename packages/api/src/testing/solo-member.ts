@@ -105,7 +105,7 @@ export class SoloMember implements Member {
       random: { integer: (limit) => randomInt(limit) },
       logger: this.logger,
       electionTimeoutMs: 1_000,
-      options: { tickMs: 100 },
+      options: { tickMs: 100, limits: this },
       core: {
         get leader() {
           return leader();

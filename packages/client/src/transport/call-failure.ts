@@ -142,6 +142,9 @@ const versionTooLow = 'quorate: the cluster version is too low';
 /** The start of a server message. Its remainder is the prefix. */
 const quotaExceeded = 'quorate: the write would exceed the quota of the prefix';
 
+/** The start of a server message. Its remainder is advice. */
+const tooManyLeases = 'quorate: too many leases';
+
 /** The start of the refusal of a member that serves only its own host. No role would help. */
 const protectedMode = 'quorate: protected mode';
 const protectedModeHint = 'docs/operating/security.md#protected-mode has the steps for the operator.';
@@ -254,6 +257,7 @@ function codeOf(failure: TransportFailure, text: string, responseMaxBytes: numbe
   if (!failure.isStated && /^HTTP status (408|500)$/.test(text)) return 'unavailable';
   if (text.startsWith(otherCluster)) return 'wrong-cluster';
   if (text.startsWith(quotaExceeded)) return 'quota-exceeded';
+  if (text.startsWith(tooManyLeases)) return 'too-many-leases';
   if (text.startsWith(versionTooLow)) return 'cluster-version-too-low';
   return codeOfMessage.get(text) ?? codeOfStatus.get(failure.grpcCode) ?? 'server-error';
 }

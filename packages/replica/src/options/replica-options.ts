@@ -91,6 +91,8 @@ export type ReplicaLimits = {
   readonly compactsAtQuota: boolean;
   /** With `compactsAtQuota`, the most replaced versions in the index, which is in memory. */
   readonly historyMaxVersions: number;
+  /** How many of one user's long leases without keys may stay in memory. By default only the quota limits them. */
+  readonly keylessLeasesMax?: number;
   /** The most waiting inputs of the core. Messages beyond it are dropped, like in a network. Default 65,536. */
   readonly inputQueueMax: number;
 };

@@ -1,3 +1,4 @@
+import { getHeapStatistics } from 'node:v8';
 import { Store } from '@quorate/kv';
 import { type Configuration, productionRaftOptions, toMemberId } from '@quorate/raft';
 import {
@@ -312,12 +313,15 @@ const recoveredCacheMaxBytes = 2 * 1024 * 1024;
 
 /** A replaced version takes 16 to 128 bytes of the index, so the history gets at most a quarter of the memory. */
 const memoryBytesPerVersion = 512;
+const memoryBytesPerLease = 1024;
 
 function replicaLimits(
   configuration: ServerConfiguration,
   { budget, memoryBytes }: MemberHost,
 ): ReplicaLimits {
   const { maxRequestBytes, quotaBackendBytes, quotaCompaction } = configuration;
+  // Leases are objects on the heap, whose limit is far below the memory of a large host.
+  const leasesBytes = Math.min(memoryBytes / 4, getHeapStatistics().heap_size_limit / 2);
   return {
     requestMaxBytes: maxRequestBytes,
     pendingProposalsMax: 65_536,
@@ -328,5 +332,6 @@ function replicaLimits(
     spaceQuotaBytes: quotaBackendBytes,
     compactsAtQuota: quotaCompaction,
     historyMaxVersions: Math.floor(memoryBytes / memoryBytesPerVersion),
+    keylessLeasesMax: Math.floor(leasesBytes / memoryBytesPerLease),
   };
 }
