@@ -143,6 +143,53 @@ describe('changes on the data page, in a narrow window', { skip: noBrowser }, ()
     assert.notEqual(await client.ttl('hot'), null);
   });
 
+  test('Restore says that a key may be a lock, and stops at an owner that was not shown', async () => {
+    const { client } = cluster;
+    const grant = async () => (await client.createLease({ ttlSeconds: 300 })).id;
+    const [former, holder] = [await grant(), await grant()];
+    await client.put('leader', 'a', { lease: former });
+    await client.delete('leader');
+    await visit('key=leader');
+    await page.getByRole('link', { name: 'History', exact: true }).click();
+    await page.getByRole('button', { name: 'version 1' }).click();
+    await press('Restore');
+    await see('This version had a granted lease. It may be a lock');
+    await client.revokeLease(former);
+    await see('The lease of this version has ended. It may be a lock');
+
+    await client.put('leader', 'plain');
+    await confirm('Restore');
+    await force();
+    await client.put('leader', 'b', { lease: holder });
+    await confirm('Restore');
+    await see('A granted lease holds this key now');
+    await browser.capture(page, 'data-restore-held');
+    assert.equal(await valueOf('leader'), 'b');
+    await confirm('Restore');
+    await closed();
+    assert.equal(await valueOf('leader'), 'a');
+  });
+
+  test('Restore waits until it knows the leases, and does not take a TTL for a lock', async () => {
+    await cluster.client.put('code', 'first', { ttlSeconds: 3_600 });
+    await cluster.client.put('code', 'second', { ttlSeconds: 3_600 });
+    await visit('key=code');
+    await page.getByRole('link', { name: 'History', exact: true }).click();
+    await page.getByRole('button', { name: 'version 1' }).click();
+    await page.getByLabel('Value', { exact: true }).getByText('first').waitFor();
+    await page.route('**/v3/lease/timetolive', (route) => route.abort());
+    await press('Restore');
+    await see('Cannot read the lease');
+    const restore = page.getByRole('dialog').getByRole('button', { name: 'Restore' });
+    assert(await restore.isDisabled());
+    await page.unroute('**/v3/lease/timetolive');
+    await restore.click({ trial: true });
+    assert.equal(await page.getByText('may be a lock').count(), 0);
+    await restore.click();
+    await closed();
+    assert.equal(await valueOf('code'), 'first');
+  });
+
   test('a folder that is being written is counted, imported into and deleted', async () => {
     const { client } = cluster;
     const long = `f/${'b'.repeat(90)}`;

@@ -52,7 +52,8 @@ export function KeyView({ workspace, name, showsHistory }: KeyViewProps) {
     void workspace.tree.refresh();
   };
   const entry = state?.entry ?? null;
-  const ask = (value: Uint8Array | null): void => setQuestion({ key: name, seen: entry, value });
+  const ask = (past: Entry | null): void =>
+    setQuestion({ key: name, seen: entry, value: past?.value ?? null, pastLease: past?.lease ?? null });
   return (
     <>
       <KeyHeading name={name} />

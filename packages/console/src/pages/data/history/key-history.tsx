@@ -10,7 +10,7 @@ type KeyHistoryProps = {
   readonly workspace: Workspace;
   readonly name: Key;
   readonly current: Entry | null;
-  readonly onRestore: (value: Uint8Array) => void;
+  readonly onRestore: (past: Entry) => void;
 };
 
 const pageSize = 50;

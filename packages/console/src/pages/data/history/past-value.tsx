@@ -17,7 +17,7 @@ type PastValueProps = {
   /** All versions with which it can be compared, newest first. */
   readonly versions: readonly PastVersion[];
   readonly current: Entry | null;
-  readonly onRestore: (value: Uint8Array) => void;
+  readonly onRestore: (past: Entry) => void;
 };
 
 /** An earlier value, what is different from another version, and a way back to it. */
@@ -25,20 +25,21 @@ export function PastValue({ workspace, name, shown, versions, current, onRestore
   const { store } = workspace;
   const previous = shown.version === 1 ? undefined : versions[versions.indexOf(shown) + 1];
   const [comparedRevision, setComparedRevision] = useState(previous?.modRevision ?? 0);
-  const read = async (version: PastVersion | undefined): Promise<Uint8Array | null> =>
-    version === undefined ? null : ((await store.read(name, version.readableRevision))?.value ?? null);
+  const read = async (version: PastVersion | undefined): Promise<Entry | null> =>
+    version === undefined ? null : store.read(name, version.readableRevision);
   const other = versions.find(({ modRevision }) => modRevision === comparedRevision);
   const load = () => Promise.all([read(shown), read(other)]);
-  const { value: values, error } = usePolled(load, null, [comparedRevision]);
-  const [value, compared] = values ?? [null, null];
+  const { value: entries, error } = usePolled(load, null, [comparedRevision]);
+  const past = entries?.[0] ?? null;
+  const [value, compared] = [past?.value ?? null, entries?.[1]?.value ?? null];
   return (
     <section class="past-value" aria-label={`Revision ${shown.modRevision}`}>
       <Notice title="Cannot read this version" error={error} />
       <div class="toolbar">
         <h3>Revision {shown.modRevision}</h3>
         {value !== null && <span class="muted">{formatBytes(value.length)}</span>}
-        {value !== null && shown.modRevision !== current?.modRevision && may.writeKey(name) && (
-          <Button kind="primary" onClick={() => onRestore(value)}>
+        {past !== null && shown.modRevision !== current?.modRevision && may.writeKey(name) && (
+          <Button kind="primary" onClick={() => onRestore(past)}>
             Restore
           </Button>
         )}
