@@ -378,6 +378,17 @@ test('a user undoes only what the user may read and write', async (context) => {
   assert.match((await fromFile(`--to ${revision} --user ann:password`)).stderr, /permission denied/);
   assert.match((await fromFile('--to 99 --user root:password')).stderr, /has revisions 1 to 4, and not 99/);
   assert.match((await fromFile(`--to ${revision} --user root:password`)).stdout, /1 key put back/);
+
+  // The user can tell that a key is held without any right to the other keys of its lease.
+  await using root = new QuorateClient({
+    endpoints: member.clientUrls,
+    timeoutMs: 120_000,
+    user: { name: 'root', password: 'password' },
+  });
+  const { id } = await root.createLease({ ttlSeconds: 3_600 });
+  for (const key of ['secret/held', 'write/held']) await root.put(key, 'theirs', { lease: id });
+  await root.delete('write/a');
+  assert.match((await undo('write/')).stdout, /^= write\/held.*1 key put back/ms);
 });
 
 test('commands and the client of a member take what the cluster takes', async (context) => {

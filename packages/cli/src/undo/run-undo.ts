@@ -17,7 +17,7 @@ import { discard, journalOf, warnOfUnfinished } from './unfinished.ts';
 type Status = 'dry-run' | 'nothing-to-do' | 'done' | 'failed';
 
 const hints: Partial<Record<QuorateErrorCode, string>> = {
-  'permission-denied': 'The user must be allowed to write the keys.',
+  'permission-denied': 'The user must be allowed to write the keys, and all other keys of their leases.',
   'quota-exceeded':
     'Raise the limits with "quorate quota set". An undo may add keys before it deletes others, so it can need more room than its result.',
 };
