@@ -28,7 +28,9 @@ async function openScene() {
     undo: async (revision: number, options: Partial<UndoRequest> = {}): Promise<string[]> => {
       await using undo = await prepare(revision, options);
       assert(await undo.write(false));
-      return undo.preview.difference.shown.map(({ action, key }) => `${action} ${Buffer.from(key)}`);
+      return undo.preview.difference.shown.map(
+        ({ action, key }) => `${action} ${Buffer.from(key).toString()}`,
+      );
     },
     state: async () =>
       (await Array.fromAsync(client.range({ prefix }))).map((entry) => [
@@ -97,7 +99,7 @@ test('an ephemeral key comes back only with includesLeased, and a key of a longe
 });
 
 for (const options of endedOptions) {
-  test(`${Object.keys(options)} brings back a key whose lease has ended, unless it is held now`, async () => {
+  test(`${Object.keys(options).join()} brings back a key whose lease has ended, unless it is held now`, async () => {
     await using scene = await openScene();
     const { client, grant, undo } = scene;
     const [former, holder] = [await grant(30), await grant(30)];
