@@ -98,6 +98,16 @@ test('an ephemeral key comes back only with includesLeased, and a key of a longe
   ]);
 });
 
+test('a released lock stays away, also if its lease is longer and still alive', async () => {
+  await using scene = await openScene();
+  const { client, grant, undo } = scene;
+  const lease = await grant(600);
+  const key = `k/${lease.toString(16)}`;
+  const { revision } = await client.put(key, '', { lease });
+  await client.delete(key);
+  assert.deepEqual(await undo(revision), [`leased ${key}`]);
+});
+
 for (const options of endedOptions) {
   test(`${Object.keys(options).join()} brings back a key whose lease has ended, unless it is held now`, async () => {
     await using scene = await openScene();
@@ -110,6 +120,7 @@ for (const options of endedOptions) {
     assert.deepEqual(await undo(revision), ['skip k/free', 'leased k/taken']);
     assert.deepEqual(await undo(revision, { includesLeased: true }), ['skip k/free', 'skip k/taken']);
     assert.deepEqual(await undo(revision, options), ['create k/free', 'leased k/taken']);
+    assert.deepEqual(await undo(revision, { ...options, includesLeased: true }), ['skip k/taken']);
     // What the undo has written is not held, so the undo of the undo removes it.
     assert.deepEqual(await undo(taken.revision), ['delete k/free']);
     assert.equal((await client.get('k/taken'))?.modRevision, taken.revision);

@@ -1,3 +1,4 @@
+import { isNamedAfterLease } from '@quorate/text/transfer';
 import { jobsPrefix } from '../jobs/job-records.ts';
 import type { ChangeList } from './change-list.ts';
 import type { Entry, Pair } from './entries.ts';
@@ -7,7 +8,7 @@ import type { TargetLeases } from './target-leases.ts';
  * What the undo does to a key. The last two leave it as it is.
  *
  * - `skip`: its lease has ended.
- * - `leased`: a granted lease holds it now, or it would come back as an ephemeral key.
+ * - `leased`: a granted lease holds it now, or it would come back as an ephemeral key or as a lock on a longer lease.
  */
 export type Action = 'create' | 'update' | 'delete' | 'skip' | 'leased';
 
@@ -92,8 +93,11 @@ export async function findDifference(
       if (hasEnded && isBack(past, present, ttlSeconds > 0)) continue;
       // A key that becomes held later gets a new revision, so the write's condition protects it.
       const isHeld = presentFates.get(present?.lease ?? 0n)?.kind === 'granted';
-      const isLeased = isHeld || (fate?.kind === 'granted' && fate.isEphemeral);
-      const staysAway = hasEnded && !makePermanent && newTtlSeconds === 0;
+      const wasOwned =
+        fate?.kind === 'granted' &&
+        (fate.isEphemeral || isNamedAfterLease(Buffer.from(key).toString('latin1'), lease));
+      const isLeased = isHeld || wasOwned;
+      const staysAway = hasEnded && (isHeld || (!makePermanent && newTtlSeconds === 0));
       const action = isLeased && !includesLeased ? 'leased' : staysAway ? 'skip' : actionFor(past, present);
       counts[action] += 1;
       if (counts[action] <= limit) {

@@ -54,8 +54,12 @@ function hasSameEnd(expiry: LineExpiry, { endMs, grantedSeconds }: WallClockLeas
   return isRelative && grantedSeconds <= limit && grantedSeconds >= limit * grantedShareMin;
 }
 
-/** The key of a lock or a candidate ends with the id of its lease, which is decimal in the npm package etcd3. */
 function isLockOrRun({ key, lease }: ExistingKey): boolean {
+  return isNamedAfterLease(key, lease) || /schedule\/[^/]+\/running$/.test(key);
+}
+
+/** The key of a lock or a candidate ends with the id of its lease, which is decimal in the npm package etcd3. */
+export function isNamedAfterLease(key: string, lease: bigint): boolean {
   const name = key.slice(key.lastIndexOf('/') + 1).replace(/^0+/, '');
-  return name === lease.toString(16) || name === lease.toString() || /schedule\/[^/]+\/running$/.test(key);
+  return name === lease.toString(16) || name === lease.toString();
 }

@@ -1,5 +1,11 @@
 // `@quorate/text/transfer`: what the command and the console share for exports and imports.
-export { compareExisting, type ExistingKey, importedTtlMaxSeconds, leasesToCompare } from './existing-key.ts';
+export {
+  compareExisting,
+  type ExistingKey,
+  importedTtlMaxSeconds,
+  isNamedAfterLease,
+  leasesToCompare,
+} from './existing-key.ts';
 export {
   type WallClockLease,
   ExpiryReader,
