@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FlowProducer, Queue, Worker } from 'bullmq';
+import { FlowProducer, Queue, QueueEvents, Worker } from 'bullmq';
 import { openMember } from 'quorate';
 import { quorateBackend } from './bullmq.ts';
 
@@ -42,6 +42,10 @@ async function open({ code, quota, text }: (typeof limits)[number]) {
     queue,
     add,
     errors,
+    /** With a factory of its own, as in another process. */
+    openQueue: (name: string) =>
+      closing(new Queue(name, options, quorateBackend({ client, timeoutMs: 600_000 }))),
+    openEvents: () => closing(new QueueEvents('mail', options, factory)),
     openFlows: () => closing(new FlowProducer(options, factory)),
     openWorker: (processor, more = {}) =>
       closing(new Worker('mail', processor, { ...options, lockDuration: hourMs, ...more }, factory)).on(
@@ -188,4 +192,125 @@ test('a worker without room to start a job says so once, and goes on when there 
   await until(() => completed === added);
   assert.equal(setup.errors.length, 1);
   assert.match(setup.errors[0].message, /starting a job: .*"shop\/"/);
+});
+
+const smallLimits = [
+  { ...limits[0], jobs: 300 },
+  { ...limits[1], quota: { maxBytes: 16_384 }, text: 'x'.repeat(100), jobs: 150 },
+  { ...limits[2], quota: { maxKeys: 128 }, jobs: 150 },
+];
+
+/** Writes events, and nothing else. Resolves when a trim has made room for one of them. */
+async function fillWithEvents({ client }, queue: Queue, text: string): Promise<void> {
+  const count = async () => client.count({ prefix: `bullmq/bull:${queue.name}/events/` });
+  for (let before = -1, after = await count(); after > before; [before, after] = [after, await count()])
+    await queue.getBackend().publishEvent({ event: 'note', text }, 10_000);
+}
+
+for (const limit of smallLimits) {
+  test(`${limit.name}, events make room for jobs and flows, and QueueEvents misses none`, async () => {
+    await using setup = await open(limit);
+    const events = setup.openEvents();
+    const seen = { waiting: [], active: [], completed: [] };
+    for (const name of Object.keys(seen)) events.on(name, ({ jobId }) => seen[name].push(jobId));
+    await events.waitUntilReady();
+    // The result is stored only in the event.
+    setup.openWorker(async () => limit.text);
+    const [flows, ids, opts] = [setup.openFlows(), [], { removeOnComplete: true }];
+    const part = { name: 'part', queueName: 'mail', opts };
+    while (ids.length < limit.jobs) {
+      if (ids.length % 5 === 0) {
+        const { job, children } = await flows.add({ ...part, children: [part] });
+        ids.push(children[0].job.id, job.id);
+      } else ids.push((await setup.add('')).id);
+      while (seen.completed.at(-1) !== ids.at(-1)) await once(events, 'completed');
+    }
+    assert.deepEqual(seen, { waiting: ids, active: ids, completed: ids });
+    assert.deepEqual(setup.errors, []);
+    assert.ok((await setup.client.count({ prefix: 'bullmq/bull:mail/events/' })) < 2 * ids.length);
+  });
+
+  test(`${limit.name}, the events of an idle queue make room for the jobs of another`, async () => {
+    await using setup = await open(limit);
+    const idle = setup.openQueue('idle');
+    await fillWithEvents(setup, idle, limit.text);
+    await idle.close();
+    await setup.fill();
+    assert.equal(await setup.client.count({ prefix: 'bullmq/bull:idle/events/' }), 0);
+  });
+}
+
+for (const limit of limits) {
+  test(`${limit.name}, a service repeats its declarations, but cannot change them`, async () => {
+    await using setup = await open(limit);
+    const template = { name: 'report', data: { to: ['a'] }, opts: { attempts: 2 } };
+    const declare = async (queue: Queue) => {
+      await queue.setGlobalConcurrency(3);
+      await queue.setGlobalRateLimit(100, 1_000);
+      const yearly = await queue.upsertJobScheduler(
+        'yearly',
+        { pattern: '0 3 1 1 *', tz: 'Asia/Tokyo' },
+        template,
+      );
+      const hourly = await queue.upsertJobScheduler('hourly', { every: hourMs }, template);
+      const shifted = await queue.upsertJobScheduler('shifted', { every: hourMs, offset: 5, limit: 9 });
+      return [yearly.id, hourly.id, shifted.id];
+    };
+    const ids = await declare(setup.queue);
+    await setup.fill();
+    if (limit.quota !== null) await setup.client.quotas.set('', { maxBytes: 0, maxKeys: 0 });
+    const restarted = setup.openQueue('mail');
+    assert.deepEqual(await declare(restarted), ids);
+    const changed = { ...template, data: { to: ['a', 'b'.repeat(100_000)] } };
+    for (const id of ['hourly', 'new'])
+      await assert.rejects(restarted.upsertJobScheduler(id, { every: hourMs }, changed), {
+        code: limit.code,
+      });
+  });
+}
+
+test('an unchanged scheduler whose job is gone gets its next job in the reserve', async () => {
+  await using setup = await open(limits[2]);
+  const declare = async () => setup.queue.upsertJobScheduler('once', { every: hourMs, limit: 1 });
+  await declare();
+  await (await setup.openWorker(null).getNextJob('token', { block: false })).moveToCompleted(
+    '',
+    'token',
+    false,
+  );
+  await setup.fill();
+  await setup.client.quotas.set('', { maxKeys: (await setup.client.quotas.list())[0].keys });
+  assert.equal(await (await declare()).getState(), 'delayed');
+});
+
+test('a full queue trims no queue outside its quota, and its further refusals write nothing', async () => {
+  await using setup = await open({ ...limits[2], quota: { maxKeys: 10_000 } });
+  const { client } = setup;
+  await client.quotas.set('bullmq/bull:mail/', { maxKeys: 50 });
+  await setup.openQueue('other').add('letter', '');
+  await setup.fill();
+  const revision = async () => (await client.rangePage({ prefix: '' }, { countOnly: true })).revision;
+  const before = await revision();
+  for (let count = 0; count < 10; count += 1) await assert.rejects(setup.add(), { code: 'quota-exceeded' });
+  assert.equal(await revision(), before);
+  assert.equal(await client.count({ prefix: 'bullmq/bull:other/events/' }), 1);
+});
+
+test('old minutes of metrics make room, and are not reported as minutes without jobs', async () => {
+  await using setup = await open({ ...limits[2], quota: null });
+  const { client, queue } = setup;
+  await queue.waitUntilReady();
+  const prefix = 'bullmq/bull:mail/metrics/completed';
+  const head = { count: 5_050, previousCount: 5_050, previousTime: 0, end: 100, length: 100 };
+  await client.put(prefix, JSON.stringify(head));
+  for (let minute = 0; minute < 100; minute += 1)
+    await client.put(`${prefix}/${String(minute).padStart(16, '0')}`, String(minute + 1));
+  await client.quotas.set('', { maxKeys: 102 });
+  await setup.add();
+  const { data, meta } = await queue.getMetrics('completed');
+  assert.deepEqual(
+    data,
+    Array.from({ length: 50 }, (_, index) => 100 - index),
+  );
+  assert.equal(meta.count, 5_050);
 });

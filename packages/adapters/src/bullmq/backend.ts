@@ -22,10 +22,17 @@ import {
   type Sweep,
   type Swept,
 } from './operations/removal.ts';
-import { advanceScheduler, iterationOf, removeScheduler, upsertScheduler } from './operations/schedulers.ts';
+import {
+  advanceScheduler,
+  compareScheduler,
+  iterationOf,
+  removeScheduler,
+  upsertScheduler,
+} from './operations/schedulers.ts';
 import * as settings from './operations/settings.ts';
 import { stateOf, unprocessedTree } from './queries.ts';
 import type { Queues } from './queues.ts';
+import { lacksSpace } from './runner/outages.ts';
 import { durationOf, linesOf, nameOf, numberOf, optionOf, textOf } from './store/given.ts';
 import { type Counters, type FinishedState, QueueKeys } from './store/layout.ts';
 import { copyOf, correctWorkerOptions } from './store/options.ts';
@@ -136,7 +143,12 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   ): Promise<[string, number]> {
     const template = { data: JSON.parse(data), opts: copyOf(opts) };
     const upsert = { ...iterationOf(id, nextOfPattern, jobOptions), rules: copyOf(rules), template };
-    return this.submit(upsertScheduler(this.queue, upsert));
+    return this.submit(upsertScheduler(this.queue, upsert)).catch(async (error: unknown) => {
+      // A service declares its schedulers before it starts the worker that would make room.
+      const stored = lacksSpace(error) ? await this.submit(compareScheduler(this.queue, upsert)) : 'changed';
+      if (stored === 'changed') throw error;
+      return stored === 'needs-job' ? this.submit(inReserve(upsertScheduler(this.queue, upsert))) : stored;
+    });
   }
 
   async updateJobSchedulerNextMillis(

@@ -1,5 +1,6 @@
 import { type QuorateClient, QuorateError } from '@quorate/client';
 import type { FetchPause } from './locks/fetch-pause.ts';
+import { Bookkeeping } from './bookkeeping.ts';
 import { trimEvents } from './waits/events.ts';
 import { FinishChecks } from './waits/finish-checks.ts';
 import { applyRetention, type Retention } from './operations/retention.ts';
@@ -50,6 +51,7 @@ export class Queues {
   /** Counts the writes that have been submitted. Two reads may share a request only if no write came between them. */
   writeCount = 0;
   readonly #timeouts: ProducerTimeouts;
+  readonly #bookkeeping: Bookkeeping;
   readonly #lanes = new Map<string, Lane>();
   readonly #memories = new RecentMap<LaneMemory>(rememberedLanesMax);
   /** The running cleanups, by queue and then by kind. */
@@ -59,6 +61,7 @@ export class Queues {
     this.client = client;
     this.fetchPause = fetchPause;
     this.#timeouts = timeouts;
+    this.#bookkeeping = new Bookkeeping(client, { ...timeouts, requestMs: null });
   }
 
   submit<Result>(queue: QueueKeys, role: Role, operation: QueueOperation<Result>): Call<Result> {
@@ -74,6 +77,7 @@ export class Queues {
           contention: new Contention(),
         })),
         timeouts: role === 'worker' ? null : this.#timeouts,
+        withRoom: async (write) => this.#bookkeeping.withRoom(queue, write),
         onEvents: (keys, count) => this.noteEvents(keys, count),
         onIdle: () => this.#lanes.delete(name),
       });

@@ -1,9 +1,10 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { JobsOptions, RepeatableOptions } from 'bullmq';
 import { optionOf, textOf } from '../store/given.ts';
 import { type QueueKeys, scheduledJobId, type Scheduler } from '../store/layout.ts';
 import { copyOf } from '../store/options.ts';
 import { getJson, type QueueOperation } from '../store/queue-transaction.ts';
-import { convertScheduler } from '../store/records.ts';
+import { convertScheduler, dropNulls } from '../store/records.ts';
 import { enqueue } from './enqueue.ts';
 import { type Job, JobTable } from './job-table.ts';
 import { purge } from './parents.ts';
@@ -19,6 +20,7 @@ const slotsMax = 32;
  * `offset` that was text.
  */
 const plausibleMaxMs = 1e13;
+const ruleNames = ['name', 'pattern', 'tz', 'every', 'offset', 'limit', 'startDate', 'endDate'] as const;
 
 /** BullMQ's options for a scheduler's job. */
 export type ScheduledOptions = JobsOptions & { readonly repeat?: { every?: number; offset?: number | null } };
@@ -122,6 +124,39 @@ export function upsertScheduler(keys: QueueKeys, upsert: Upsert): QueueOperation
       const keptOffset = isReplaced ? (givenOffset ?? before?.offset) : offset;
       const scheduler = { ...fields, offset: keptOffset, iterations: before?.iterations ?? 1 };
       return schedule(queue, id, before, scheduler, jobOptions);
+    },
+  };
+}
+
+/**
+ * Compares an upsert with the stored scheduler, and writes nothing. If the scheduler is unchanged, resolves to the id and
+ * delay of its next job, or to `needs-job` if that job is gone, or is due later than the upsert asks.
+ */
+export function compareScheduler(
+  keys: QueueKeys,
+  upsert: Upsert,
+): QueueOperation<[string, number] | 'changed' | 'needs-job'> {
+  const { id, rules, template } = upsert;
+  return {
+    expectedReads: 3,
+    run: async (tx) => {
+      const queue = new JobTable(tx, keys);
+      const stored = await schedulerOf(queue, id);
+      if (stored === null) return 'changed';
+      const given = {
+        ...rules,
+        every: optionOf(rules.every),
+        offset: optionOf(rules.offset) || stored.offset,
+      };
+      const isSame =
+        ruleNames.every((name) => (given[name] ?? null) === (stored[name] ?? null)) &&
+        isDeepStrictEqual([template.data, dropNulls(copyOf(template.opts))], [stored.data, stored.opts]);
+      if (!isSame) return 'changed';
+      const job = await queue.load(scheduledJobId(id, stored.next));
+      if (job === null || job.status.finishedOn !== undefined) return 'needs-job';
+      return !given.every && upsert.nextOfPattern < stored.next
+        ? 'needs-job'
+        : [job.id, Math.max(0, stored.next - tx.now)];
     },
   };
 }

@@ -18,7 +18,15 @@ test('a lane starts its commit before the next callback of the event loop, which
     cache: new ReadCache(queue),
     contention: new Contention(),
   };
-  const lane = new Lane({ client, queue, memory, timeouts: null, onEvents() {}, onIdle() {} });
+  const lane = new Lane({
+    client,
+    queue,
+    memory,
+    timeouts: null,
+    withRoom: (write) => write(),
+    onEvents() {},
+    onIdle() {},
+  });
   const transact = context.mock.method(QuorateClient.prototype, 'transact');
   // Both callbacks run in the same iteration of the event loop.
   const [, commitsAtNextCallback] = await Promise.all([

@@ -27,6 +27,8 @@ export type LaneOptions = {
   readonly memory: LaneMemory;
   /** The timeouts of a producer's writes. Null for a worker's writes, which are retried until an outage is over. */
   readonly timeouts: ProducerTimeouts | null;
+  /** Calls `write`, and calls it again while trimming may make room for it. */
+  withRoom<Result>(write: () => Promise<Result>): Promise<Result>;
   onEvents(queue: QueueKeys, count: number): void;
   onIdle(): void;
 };
@@ -154,7 +156,9 @@ export class Lane {
     };
     const usesReserve = calls.every((call) => this.#usesReserve(call));
     const commit = async (options: CallOptions): Promise<Attempt> =>
-      commitBatch({ ...batch, callOptions: usesReserve ? withReserve('half', options) : options });
+      this.#options.withRoom(async () =>
+        commitBatch({ ...batch, callOptions: usesReserve ? withReserve('half', options) : options }),
+      );
     try {
       return await (timeouts === null ? commit({ signal: ending }) : withinTime(timeouts, commit));
     } catch (error) {
@@ -164,7 +168,7 @@ export class Lane {
       try {
         if (receipt === null || batch.onlyDeletes) throw error;
         const search = async (): Promise<boolean> =>
-          hasCommitted(client, queue, { receipt, revision }, ending);
+          this.#options.withRoom(async () => hasCommitted(client, queue, { receipt, revision }, ending));
         if (await throughOutages(ending, search)) return last;
       } catch {
         // The commit may have taken effect, so reject its operations. Running them again could apply them twice.
