@@ -11,6 +11,7 @@ import { parseConfiguration } from '@quorate/server/configuration';
 import { type CommandOptions, runCommand } from '@quorate/cli/testing';
 import { missingCommand } from '../system/harness/command.ts';
 import { freePortRange, freePorts } from '../system/harness/free-ports.ts';
+import { Guide } from '../system/harness/guide.ts';
 import { TemporaryDirectory } from '../system/harness/temporary-directory.ts';
 import { EtcdProcess } from './harness/etcd-process.ts';
 
@@ -54,6 +55,28 @@ async function setUp(flags: (directory: string) => Promise<readonly string[]> = 
   };
   const target = `127.0.0.1:${base + 2}`;
   return Object.assign(owned, { directory, endpoint, etcdFlags, client, target, run, report, serve });
+}
+
+/** Writes the files of a member and of the client `ada`, and returns the flags that demand a certificate. */
+function tlsFlagsOf(authority: CertificateAuthority): (directory: string) => Promise<readonly string[]> {
+  return async (directory) => {
+    const member = authority.issueMember({ name: 'default', peerUrl: 'https://127.0.0.1:2380' });
+    const { certificate, key } = authority.issueClient('ada');
+    const files = {
+      ca: authority.certificate,
+      crt: member.certificate,
+      key: member.key,
+      ada: certificate,
+      'ada-key': key,
+    };
+    for (const [name, content] of Object.entries(files)) await writeFile(join(directory, name), content);
+    return [
+      `--trusted-ca-file=${directory}/ca`,
+      `--cert-file=${directory}/crt`,
+      `--key-file=${directory}/key`,
+      '--client-cert-auth',
+    ];
+  };
 }
 
 /** The findings that are not `ok`, a line each. */
@@ -125,24 +148,7 @@ describe('quorate migrate', { skip: missingCommand('etcd', 'etcd-server') }, () 
 
   test('keeps logins and TLS, and says what is missing for them', async () => {
     const authority = CertificateAuthority.create();
-    await using world = await setUp(async (directory) => {
-      const member = authority.issueMember({ name: 'default', peerUrl: 'https://127.0.0.1:2380' });
-      const { certificate, key } = authority.issueClient('ada');
-      const files = {
-        ca: authority.certificate,
-        crt: member.certificate,
-        key: member.key,
-        ada: certificate,
-        'ada-key': key,
-      };
-      for (const [name, content] of Object.entries(files)) await writeFile(join(directory, name), content);
-      return [
-        `--trusted-ca-file=${directory}/ca`,
-        `--cert-file=${directory}/crt`,
-        `--key-file=${directory}/key`,
-        '--client-cert-auth',
-      ];
-    });
+    await using world = await setUp(tlsFlagsOf(authority));
     const { certificate: cert, key } = authority.issueClient('root');
     const tls = { ca: authority.certificate, cert, key };
     await using root = new QuorateClient({ endpoints: world.endpoint, timeoutMs, tls });
@@ -174,6 +180,53 @@ describe('quorate migrate', { skip: missingCommand('etcd', 'etcd-server') }, () 
     assert.equal(problems(await world.report(0, ...asRoot, '--compare', world.target)), '');
     const refused = await world.run([...asRoot, '--compare', world.target, '--compare-user=root:wrong']);
     assert.match(refused.stderr, /cannot read the target: .*password/);
+  });
+
+  for (const [source, target] of [
+    ['no TLS', '--cluster-secret-file cluster.secret'],
+    ['TLS and logins', '--cluster-secret-file cluster.secret'],
+    ['no TLS', '--auto-tls --peer-auto-tls'],
+    ['TLS and logins', '--auto-tls --peer-auto-tls'],
+  ]) {
+    test(`the printed commands work from ${source} to ${target}`, async () => {
+      const isSecure = source !== 'no TLS';
+      await using world = await setUp(isSecure ? tlsFlagsOf(CertificateAuthority.create()) : undefined);
+      const shell = new Guide('docs/getting-started/from-etcd.md', world.directory);
+      const tls = '--cacert ca --cert ada --key ada-key';
+      const access = `--timeout 5m ${isSecure ? `${tls} --user root --password-file password` : ''}`;
+      await shell.succeeds('quorate secret create cluster.secret; echo secret > password');
+      if (isSecure) {
+        const etcdctl = `etcdctl --endpoints https://${world.endpoint} --command-timeout 5m ${tls}`;
+        await shell.succeeds(
+          `${etcdctl} user add root:secret; ${etcdctl} user grant-role root root; ${etcdctl} auth enable`,
+        );
+      }
+      const urls = `--client-urls n1=https://${world.target} --initial-cluster n1=https://127.0.0.1:${(await freePorts(1))[0]}`;
+      const moved = await shell.succeeds(
+        `quorate migrate --from ${world.endpoint} ${access} ${urls} -- ${target}`,
+      );
+      const [serve = '', compare = ''] = moved.match(/(?<=^ {2}npx )quorate .*/gm) ?? [];
+      await using member = shell.start(serve);
+      await member.prints(/ready to serve client requests/);
+      assert.match(await shell.succeeds(compare), isSecure ? /equal: 1 user/ : /equal: 0 users/);
+      if (!compare.includes('--cluster-secret-file')) return;
+
+      // Each error names the options that lead on.
+      const bare = compare.replace(/ --cluster-secret-file=\S+/, '');
+      await shell.succeeds('quorate certs create --client root --cluster-secret-file cluster.secret');
+      assert.match((await shell.run(bare)).stderr, /with --compare-cacert, or give --cluster-secret-file/);
+      const trusting = `${bare} --compare-cacert certs/ca.crt`;
+      assert.match((await shell.run(trusting)).stderr, /with --compare-cert and --compare-key/);
+      await shell.succeeds(`${trusting} --compare-cert certs/root.crt --compare-key certs/root.key`);
+    });
+  }
+
+  test('an error of the source names only options for the source', async () => {
+    await using world = await setUp(tlsFlagsOf(CertificateAuthority.create()));
+    const { stderr } = await world.run(['--from', `https://${world.endpoint}`]);
+    assert.match(stderr, /cannot read the source[^]*with --cacert\./);
+    assert.doesNotMatch(stderr, /--cluster-secret-file/);
+    assert.match((await world.run(['--cluster-secret-file=secret'])).stderr, /needs --compare/);
   });
 
   test('names allow-plaintext before it copies anything, if the new members would be open to a network', async () => {

@@ -31,6 +31,11 @@ export function addMigrate(program: Command, cli: Invocation): void {
     )
     .option('--client-urls <list>', 'the URLs for clients of the new members: n1=http://10.0.0.1:2379,...')
     .option('--port-offset <n>', 'add this to the ports taken from etcd, so that both can run side by side')
+    .option(
+      '--allow-overwrites <prefix>',
+      'accept that a running program overwrites these keys after the snapshot; repeatable',
+      (prefix: string, before: readonly string[] = []) => [...before, prefix],
+    )
     .option('--json', 'print JSON')
     .optionsGroup('Connection:')
     .option('--timeout <duration>', 'give up a request after this time (default: 1m)');
@@ -40,10 +45,12 @@ export function addMigrate(program: Command, cli: Invocation): void {
       new Option('--compare <list>', 'compare with the members of this cluster').conflicts(ofTheMove),
     )
     .option('--revision <n>', 'the revision of the snapshot (default: the lower one of both clusters)')
+    .option('--cluster-secret-file <file>', 'the secret of that cluster, instead of certificates')
     .option('--compare-cacert <file>', 'like --cacert')
     .option('--compare-cert <file>', 'like --cert')
     .option('--compare-key <file>', 'like --key')
     .option('--compare-server-name <name>', 'like --server-name')
+    .option('--compare-insecure-skip-tls-verify', 'like --insecure-skip-tls-verify')
     .option('--compare-user <name>', 'like --user')
     .option('--compare-password-file <file>', 'like --password-file')
     .action(async (flags: string[], options: MigrateOptions) => {

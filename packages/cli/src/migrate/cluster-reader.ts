@@ -15,8 +15,8 @@ const allKeys = { prefix: '' };
 const page = { bytes: 8 * 1024 * 1024, keysMax: 10_000 };
 
 export type ClusterReaderSettings = {
-  /** Names it in errors: `the source`. */
-  readonly name: string;
+  /** Names it in errors. */
+  readonly name: 'the source' | 'the target';
   readonly signal: AbortSignal;
   readonly timeoutMs: number;
 };
@@ -124,13 +124,27 @@ export class ClusterReader {
 
   #explained(error: unknown): unknown {
     if (!(error instanceof QuorateError)) return error;
-    const needsRoot = hasCode(error, 'permission-denied', 'unauthenticated');
     return new CliError(`cannot read ${this.settings.name}: ${error.message}`, {
       exitCode: exitCodeOf(error),
-      hint: needsRoot ? 'Log in with --user as a user who has the role root.' : error.hint,
+      hint: accessHints(this.settings)[error.code] ?? error.hint,
       cause: error,
     });
   }
+}
+
+/** Replaces the hints of the client that name options, because each cluster has its own options here. */
+function accessHints({ name }: ClusterReaderSettings): Partial<Record<QuorateError['code'], string>> {
+  const [flag, orSecret] =
+    name === 'the source' ? ['--', ''] : ['--compare-', ', or give --cluster-secret-file'];
+  const logIn = `Log in with ${flag}user as a user who has the role root.`;
+  return {
+    'permission-denied': logIn,
+    unauthenticated: logIn,
+    'tls-mismatch': 'Write https:// before endpoints with TLS, and http:// before others.',
+    'unknown-authority': `Give the certificate of its CA with ${flag}cacert${orSecret}.`,
+    'certificate-required': `Give a certificate that it trusts with ${flag}cert and ${flag}key${orSecret}.`,
+    'wrong-server-name': `Use an endpoint that its certificate names, or give ${flag}server-name.`,
+  };
 }
 
 /** Whether this is an error of the client with one of these codes, or was caused by one. */

@@ -25,6 +25,7 @@ const advice = 'Do not switch. Stop the programs that write, and migrate again.'
 export async function compareClusters(
   sides: ClusterReaders,
   chosenRevision: number | null,
+  overwritable?: readonly string[],
 ): Promise<{ revision: number; findings: readonly Finding[] }> {
   const { source, target } = sides;
   const [{ clusterId }] = (await source.statuses()).answers;
@@ -36,7 +37,7 @@ export async function compareClusters(
   const findings = [
     await compareKeys(sides, revision, ours.count),
     await compareHistory(sides, revision),
-    await checkLaterWrites(source, revision, 'failure'),
+    await checkLaterWrites(source, revision, 'failure', overwritable),
     await compareTables(sides, 'lease', readLeases),
     await compareTables(sides, 'user', readUsers),
     await compareTables(sides, 'role', readRoles),

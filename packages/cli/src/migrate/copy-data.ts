@@ -26,6 +26,7 @@ type Copy = {
 export async function copyData(
   copy: Copy,
   directory: string,
+  overwritable?: readonly string[],
 ): Promise<{ snapshot: EtcdSummary; findings: readonly Finding[] }> {
   const file = join(directory, 'etcd.snapshot');
   await download(copy, file);
@@ -37,7 +38,7 @@ export async function copyData(
   }
   if (first === undefined) throw new TypeError('the new cluster has no members');
   const { snapshot, hash } = first;
-  const later = await checkLaterWrites(copy.source, snapshot.revision, 'warning');
+  const later = await checkLaterWrites(copy.source, snapshot.revision, 'warning', overwritable);
   return { snapshot, findings: [...describe(snapshot), hash, later] };
 }
 

@@ -1,15 +1,20 @@
 import { printable } from '@quorate/text/printable';
 import { Check, type Finding, type Severity } from '../doctor/examination.ts';
+import { counted } from '../format/units.ts';
 import { hasCode, type ClusterReader } from './cluster-reader.ts';
 
 /**
  * Finds out whether the source has writes after `revision`, which the new cluster lacks. Deletions of keys whose lease
  * has ended do not count: they go on when all programs have stopped, and the same leases expire in the new cluster.
+ *
+ * Nor do overwrites below the `overwritable` prefixes count, if the key keeps its lease. A key that is created, deleted or
+ * moved to another lease may be a lock with a new owner.
  */
 export async function checkLaterWrites(
   source: ClusterReader,
   revision: number,
   severity: Severity,
+  overwritable: readonly string[] = [],
 ): Promise<Finding> {
   const check = new Check('later writes');
   const { revision: present } = await source.present();
@@ -18,11 +23,17 @@ export async function checkLaterWrites(
     check.found(
       severity,
       `the source was written to after revision ${revision}, and is now at ${present}${detail}`,
-      'The new cluster lacks these writes. Stop the programs that write, and migrate again.',
+      'The new cluster lacks these writes. Stop the programs that write, and migrate again. If a program must keep running and only refreshes its keys, name them with --allow-overwrites.',
     );
-  let endedLease = 0n;
+  const prefixes = overwritable.map((prefix) => Buffer.from(prefix));
+  let [endedLease, overwrites] = [0n, 0];
   try {
-    for await (const { type, key, previous } of source.changes(revision + 1, present, true)) {
+    for await (const { type, key, entry, previous } of source.changes(revision + 1, present, true)) {
+      const isOverwrite = type === 'put' && previous?.lease === entry.lease;
+      if (isOverwrite && prefixes.some((prefix) => prefix.equals(key.subarray(0, prefix.length)))) {
+        overwrites += 1;
+        continue;
+      }
       const lease = type === 'put' ? 0n : (previous?.lease ?? 0n);
       const hasEnded =
         lease !== 0n &&
@@ -35,5 +46,8 @@ export async function checkLaterWrites(
     if (!hasCode(error, 'compacted')) throw error;
     return lost('');
   }
-  return check.ok(`after revision ${revision}, the source has only deleted keys whose lease has ended`);
+  const allowed = overwrites === 0 ? '' : `made ${counted(overwrites, 'allowed overwrite')}, and otherwise `;
+  return check.ok(
+    `after revision ${revision}, the source has ${allowed}only deleted keys whose lease has ended`,
+  );
 }

@@ -10,12 +10,14 @@ export type MigrateOptions = AccessOptions & {
   readonly initialCluster?: string;
   readonly clientUrls?: string;
   readonly portOffset?: string;
+  readonly allowOverwrites?: readonly string[];
   readonly compare?: string;
   readonly revision?: string;
   readonly compareCacert?: string;
   readonly compareCert?: string;
   readonly compareKey?: string;
   readonly compareServerName?: string;
+  readonly compareInsecureSkipTlsVerify?: boolean;
   readonly compareUser?: string;
   readonly comparePasswordFile?: string;
 };
@@ -28,15 +30,20 @@ export function sourceConnection(options: MigrateOptions): ConnectionOptions {
 
 /** The access to the source, with what is given for the other side in its place. Both have the same users. */
 export function targetConnection(options: MigrateOptions, endpoints: string): ConnectionOptions {
-  const { passwordFile, clusterSecretFile: _, ...source } = sourceConnection(options);
-  const own = Object.entries({
-    cacert: options.compareCacert,
-    cert: options.compareCert,
-    key: options.compareKey,
-    serverName: options.compareServerName,
-    user: options.compareUser ?? (options.comparePasswordFile === undefined ? undefined : loginName(options)),
+  const { timeout = '1m', clusterSecretFile, passwordFile } = options;
+  // The TLS options of the source would take precedence over the secret.
+  const source: AccessOptions = clusterSecretFile === undefined ? options : {};
+  const given = Object.entries({
+    clusterSecretFile,
+    cacert: options.compareCacert ?? source.cacert,
+    cert: options.compareCert ?? source.cert,
+    key: options.compareKey ?? source.key,
+    serverName: options.compareServerName ?? source.serverName,
+    insecureSkipTlsVerify: options.compareInsecureSkipTlsVerify ?? source.insecureSkipTlsVerify,
+    user:
+      options.compareUser ?? (options.comparePasswordFile === undefined ? options.user : loginName(options)),
     passwordFile:
       options.comparePasswordFile ?? (options.compareUser === undefined ? passwordFile : undefined),
   }).filter(([, value]) => value !== undefined);
-  return { ...source, ...Object.fromEntries(own), endpoints };
+  return { ...Object.fromEntries(given), timeout, endpoints };
 }

@@ -34,22 +34,32 @@ export function describeNextSteps(
   if (replaces) {
     steps.push('A comparison needs both clusters running: --port-offset gives the new one other ports.');
   } else if (snapshot !== null) {
+    const { clientSecurity, clusterSecret } = members[0]?.configuration ?? {};
+    // A member without certificate files signs its certificate with the secret, or else with a key of its own.
+    const signsItself = clientSecurity?.own === null;
     const flags = Object.entries({
       from: options.from,
       compare: endpoints.join(),
       revision: String(snapshot.revision),
+      'allow-overwrites': options.allowOverwrites,
       cacert: options.cacert,
       cert: options.cert,
       key: options.key,
       'server-name': options.serverName,
       user: loginName(options),
       'password-file': options.passwordFile,
-    }).flatMap(([name, value]) => (value === undefined ? [] : [shellWord(`--${name}=${value}`)]));
+      'cluster-secret-file': signsItself ? clusterSecret?.file : undefined,
+    }).flatMap(([name, values = []]) => [values].flat().map((value) => shellWord(`--${name}=${value}`)));
     if (options.insecureSkipTlsVerify === true) flags.push('--insecure-skip-tls-verify');
+    else if (signsItself && clusterSecret === undefined) flags.push('--compare-insecure-skip-tls-verify');
     steps.push(
       'Compare both clusters before you switch:',
       `  ${context.program.name} migrate ${flags.join(' ')}`,
     );
+    if (clientSecurity?.own)
+      steps.push(
+        'If the new members have another CA than etcd, add --compare-cacert, --compare-cert and --compare-key.',
+      );
   }
   return steps.map((step) => `\n${step}\n`).join('');
 }

@@ -11,7 +11,7 @@ import { type MigrateOptions, sourceConnection, targetConnection } from './migra
 import { planMembers } from './new-members.ts';
 import { describeNextSteps, startCommand } from './next-steps.ts';
 import { createWhole, expectVacant } from './output-directory.ts';
-import { ClusterReader } from './cluster-reader.ts';
+import { ClusterReader, type ClusterReaderSettings } from './cluster-reader.ts';
 import { checkLogins, checkProtection, checkSizes, checkSource } from './source-checks.ts';
 import { readSourceFacts } from './source-facts.ts';
 
@@ -21,9 +21,10 @@ export async function runMigrate(
   options: MigrateOptions,
   cli: Invocation,
 ): Promise<void> {
-  const stray = Object.keys(options).find((name) => /^(revision|compare.)/.test(name));
+  const stray = Object.keys(options).find((name) => /^(revision|clusterSecretFile|compare.)/.test(name));
   if (options.compare === undefined && stray !== undefined) {
-    throw usageError(`--${stray.replaceAll(/[A-Z]/g, '-$&').toLowerCase()} needs --compare`);
+    const hint = stray === 'clusterSecretFile' ? 'For the new members, give it after --.' : undefined;
+    throw usageError(`--${stray.replaceAll(/[A-Z]/g, '-$&').toLowerCase()} needs --compare`, hint);
   }
   if (options.compare !== undefined && flags.length > 0)
     throw usageError('--compare takes no flags of members');
@@ -55,7 +56,7 @@ class Resources implements AsyncDisposable {
     this.#signal = signal;
   }
 
-  async open(name: string, connection: ConnectionOptions): Promise<ClusterReader> {
+  async open(name: ClusterReaderSettings['name'], connection: ConnectionOptions): Promise<ClusterReader> {
     const client = await this.#cli.open(connection);
     this.#clients.push(client);
     return new ClusterReader(client, {
@@ -101,7 +102,9 @@ async function move(
   const fits = !checks.some(isFailure);
   const copy = { source, endpoint: facts.statuses[0].endpoint, members: fits ? plan.members : [], line };
   const copied =
-    fits && !isDryRun ? await createWhole(outputDir, context, (path) => copyData(copy, path)) : null;
+    fits && !isDryRun
+      ? await createWhole(outputDir, context, (path) => copyData(copy, path, options.allowOverwrites))
+      : null;
   line.clear();
   const findings = [...checks, ...(copied?.findings ?? [])];
   const snapshot = copied?.snapshot ?? null;
@@ -122,7 +125,8 @@ async function compare(
   const chosen = options.revision === undefined ? null : parseCount('--revision', options.revision, 1);
   const source = await resources.open('the source', sourceConnection(options));
   const target = await resources.open('the target', targetConnection(options, endpoints));
-  const { revision, findings } = await compareClusters({ source, target, line: resources.line }, chosen);
+  const sides = { source, target, line: resources.line };
+  const { revision, findings } = await compareClusters(sides, chosen, options.allowOverwrites);
   resources.line.clear();
   await cli.print(options, { findings, revision }, formatFindings(findings, cli.context));
   return findings;
