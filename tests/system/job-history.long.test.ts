@@ -53,7 +53,10 @@ for (const limit of limits) {
     for (let count = 0; count < 20; count += 1)
       await Promise.all([runOnce(client, good.name, 'succeeded'), runOnce(client, bad.name, 'failed')]);
     await Promise.all([good.close(), bad.close()]);
-    assert.deepEqual(errors, Array(20).fill(failure));
+    assert.deepEqual(
+      errors,
+      Array.from({ length: 20 }, () => failure),
+    );
     assert.equal((await client.jobs.runs('good')).length, 2);
     const [latest] = await client.jobs.runs('bad');
     assert.match(latest.error, /^Error: long long/);

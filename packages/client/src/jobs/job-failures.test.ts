@@ -84,7 +84,7 @@ test('the end of a run is recorded when the cluster accepts that again, and not 
   const full = { kind: 'status', code: 8, details: 'etcdserver: mvcc: database space exceeded' } as const;
   const { faults } = processes.cluster.member(0);
   // Each attempt has three requests: the write, the trim that follows its refusal, and the retry.
-  faults.push(...Array(6).fill(full));
+  faults.push(...Array.from({ length: 6 }, () => full));
   run.end();
   await until('the cluster has refused it twice', () => {
     processes.clock.advance(10);
