@@ -78,6 +78,7 @@ function argumentsOf(detector: Detector): readonly string[] {
         '--no-http',
         '--no-services',
         '--no-quotas',
+        '--no-fixed-lock',
         ...further,
       ];
     }

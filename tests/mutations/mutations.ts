@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { checkpointMutations } from './checkpoint-mutations.ts';
 import { downtimeMutations } from './downtime-mutations.ts';
+import { ephemeralKeyMutations } from './ephemeral-key-mutations.ts';
 import { hedgingMutations } from './hedging-mutations.ts';
 import { healthMutations } from './health-mutations.ts';
 import { timelineMutations } from './timeline-mutations.ts';
@@ -45,6 +46,7 @@ export const mutations: readonly Mutation[] = [
   ...leaseMutations,
   ...downtimeMutations,
   ...lockMutations,
+  ...ephemeralKeyMutations,
   ...jobMutations,
   ...transactMutations,
   ...permissionMutations,

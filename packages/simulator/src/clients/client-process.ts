@@ -146,13 +146,19 @@ export class ClientProcess {
     method: UnaryMethod<Request, Response>,
     request: Request,
   ): Promise<Response | null> {
+    const result = await this.attempt(method, request);
+    return result.ok ? method.response.decode(result.body) : null;
+  }
+
+  /** Like `ask`, with the undecoded answer or the failure. */
+  async attempt<Request>(method: UnaryMethod<Request, unknown>, request: Request): Promise<UnaryResult> {
     const connection = this.connectAnywhere();
     await connection.connect(askTimeoutMs, undefined);
     const body = method.request.encode(request).finish();
     const attempt = { path: method.path, body, signal: undefined, session: null, operation: null };
     const result = await connection.unary({ ...attempt, timeoutMs: askTimeoutMs });
     connection.close();
-    return result.ok ? method.response.decode(result.body) : null;
+    return result;
   }
 
   /** Never resolves if the process is killed before. */

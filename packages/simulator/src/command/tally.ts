@@ -55,6 +55,8 @@ export class Tally {
     backupTimes: 0,
     backupRefusals: 0,
     backupDeadlines: 0,
+    fixedLockTurns: 0,
+    fixedLockUndos: 0,
     undos: 0,
     undosResumed: 0,
     undosFromBackup: 0,
@@ -113,6 +115,8 @@ export class Tally {
     sum.backupTimes += figures.backup?.timestamps ?? 0;
     sum.backupRefusals += figures.backup?.refusals ?? 0;
     sum.backupDeadlines += figures.backup?.deadlines ?? 0;
+    sum.fixedLockTurns += figures.fixedLock?.turns ?? 0;
+    sum.fixedLockUndos += figures.fixedLock?.undos ?? 0;
     sum.undos += figures.undo?.undos ?? 0;
     sum.undosResumed += figures.undo?.resumed ?? 0;
     sum.undosFromBackup += figures.undo?.fromBackup ?? 0;
@@ -162,6 +166,7 @@ export class Tally {
       `${sum.quotaChanges} changes of quotas, ${sum.countSteps} further steps of counts, ${sum.writesWhileCounting} writes during counts, ${sum.quotaRefusals} refusals; ${sum.reserveWrites} writes in the reserve, ${sum.raisesWhileFull} raises of a full store`,
       `${sum.fastWrites} writes complete after one round trip`,
       `${sum.backupObjects} objects backed up in ${sum.backupChains} chains, ${sum.backupRemovals} removed; ${sum.backupRestores} restores, ${sum.backupTimes} dates, ${sum.backupRefusals} refusals and ${sum.backupDeadlines} deadlines checked`,
+      `${sum.fixedLockTurns} turns at the lock with a fixed name, ${sum.fixedLockUndos} undos of its prefix`,
       `${sum.undos} mistakes undone, ${sum.undosResumed} by a resumed run, ${sum.undosFromBackup} from the backup`,
       `${sum.mixedRuns} runs with mixed versions: ${sum.upgrades} upgrades, ${sum.rollbacks} rollbacks, ${sum.raisedUnderFaults} raises before the faults ended`,
       `${sum.slipRuns} runs with slips: ${sum.slipWrites} writes in ${sum.slipTimelines} histories, ${sum.otherTimelineStops} stops for another history, ${sum.rollbackStops} for a rollback, ${sum.staleAlarms} alarms STALE, ${sum.slipReplacements} members replaced, ${sum.slipFaults} faults of links and disks, ${sum.slipRestores} restores`,

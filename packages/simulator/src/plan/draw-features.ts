@@ -15,6 +15,7 @@ export const features = [
   { name: 'balancer', flag: 'balancer', help: 'give clients one address, that of a load balancer' },
   { name: 'http', flag: 'http', help: 'read, write, watch and log in over the routes of /kv/' },
   { name: 'services', flag: 'services', help: 'transact, lead and register in a namespace' },
+  { name: 'fixedLock', flag: 'fixed-lock', help: 'take a lock with a fixed name, and undo its prefix' },
   { name: 'bulk', flag: 'bulk', help: "fill a client's queue from inside its function of lead" },
   { name: 'slips', flag: 'slips', help: 'start members with missing, old and foreign volumes' },
 ] as const;
@@ -35,6 +36,8 @@ const httpChance = 0.3;
 const servicesChance = 0.15;
 /** A run with ballast draws tenants a second time, because their writes try the reserve. */
 const quotasChance = 0.3;
+/** A run with ballast draws the lock with a fixed name a second time, too. */
+const fixedLockChance = 0.2;
 /** Bulk work meets no faults, so its runs differ little. */
 const bulkChance = 0.04;
 
@@ -56,8 +59,11 @@ export function drawFeatures(seed: number): DrawnFeatures {
     services: random.chance(servicesChance),
     bulk: seededRandom(seed, 'plan.bulk').chance(bulkChance),
   };
-  const quotas = seededRandom(seed, 'plan.has-quotas');
-  return { ...drawn, quotas: quotas.chance(quotasChance) || (drawn.ballast && quotas.chance(quotasChance)) };
+  const has = (name: string, chance: number): boolean => {
+    const own = seededRandom(seed, `plan.has-${name}`);
+    return own.chance(chance) || (drawn.ballast && own.chance(chance));
+  };
+  return { ...drawn, quotas: has('quotas', quotasChance), fixedLock: has('fixed-lock', fixedLockChance) };
 }
 
 /** Adds the chosen features. A plan that demands progress gets no ballast and no quotas, which refuse puts. */
@@ -74,6 +80,11 @@ export function withFeatures(drawn: RunPlan, chosen: FeatureChoices, hasFaults: 
   }
   if (chosen.services === true) {
     plan = { ...plan, services: true, quotaBytes: plan.quotaBytes && plan.quotaBytes + 6000 };
+  }
+  if (chosen.fixedLock === true) {
+    // With ballast, the last quarter of the reserve must hold a lock.
+    const addedBytes = chosen.ballast === true ? 30_000 : 3000;
+    plan = { ...plan, fixedLock: true, quotaBytes: plan.quotaBytes && plan.quotaBytes + addedBytes };
   }
   if (chosen.bulk === true) plan = { ...plan, bulk: true };
   // The keys of the undos need room.

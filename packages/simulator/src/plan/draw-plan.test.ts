@@ -21,7 +21,9 @@ test('the fixed seeds draw everything between them', () => {
   const drawn = fixedSeeds.map((seed) => traitsOf(drawPlan(seed, {})));
   const names = features
     .map(({ name }) => name)
-    .filter((name) => !['balancer', 'slips', 'http', 'services', 'bulk', 'quotas'].includes(name));
+    .filter(
+      (name) => !['balancer', 'slips', 'http', 'services', 'bulk', 'quotas', 'fixedLock'].includes(name),
+    );
   const alone = [
     [
       'vanilla',
@@ -72,6 +74,8 @@ test('the fixed seeds draw everything between them', () => {
     ].map((trait) => ['quotas', trait]),
     ['held version', 'version 6'],
     ['held version', 'version 7'],
+    ['fixedLock', 'ballast'],
+    ['fixedLock', 'quotas'],
     ['services', 'release'],
     ['services', 'nilext'],
     ['http', 'users'],

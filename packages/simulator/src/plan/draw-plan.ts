@@ -83,9 +83,9 @@ export type PlanChoices = FeatureChoices & {
  * cluster that crashes every second never shows the effects of a slow disk.
  */
 export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
-  // An overload has its own cluster and clients, so any choice rules it out, except those of no plain HTTP, services or quotas.
+  // An overload has its own cluster and clients, so any choice rules it out, except those of no plain HTTP, services, quotas or fixed lock.
   const isFree = Object.entries(choices).every(
-    ([name, choice]) => ['http', 'services', 'quotas'].includes(name) && choice === false,
+    ([name, choice]) => ['http', 'services', 'quotas', 'fixedLock'].includes(name) && choice === false,
   );
   const overload = isFree ? drawOverload(seededRandom(seed, 'plan.load')) : null;
   if (overload !== null) return withOverload(drawPlan(seed, quietChoices), overload);

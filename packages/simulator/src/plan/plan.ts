@@ -294,6 +294,8 @@ export type RunPlan = ClusterPlan & {
   readonly counters?: number | undefined;
   /** Whether programs use `transact`, `lead` and `register` in a namespace. Default: none does. */
   readonly services?: true | undefined;
+  /** Whether programs take a lock with a fixed name, and undo its prefix. Default: none does. */
+  readonly fixedLock?: true | undefined;
   /** Whether a function of `lead` does bulk work, in a cluster of its own. Default: none does. */
   readonly bulk?: true | undefined;
   /** Whether programs use the routes of `/kv/`. Default: none does. */

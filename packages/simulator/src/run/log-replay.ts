@@ -11,6 +11,7 @@ import {
   thisMember,
 } from '@quorate/kv';
 import type { Entry } from '@quorate/raft';
+import { FixedLockOwners } from '../checkers/fixed-lock-owners.ts';
 import { GuardedWrites } from '../checkers/guarded-writes.ts';
 import { checkLeaseKeys } from '../checkers/lease-keys.ts';
 import { PermissionHistory } from '../checkers/permission-history.ts';
@@ -34,6 +35,7 @@ export class LogReplay {
   readonly truth = new WatchTruth();
   /** The writes of the guarded key. */
   readonly guardedWrites = new GuardedWrites();
+  readonly fixedLockOwners = new FixedLockOwners();
   /** What users might do at each index. */
   readonly permissions = new PermissionHistory();
   readonly quotas: QuotaDecisions;
@@ -119,6 +121,7 @@ export class LogReplay {
     );
     this.truth.observe(this.#single);
     this.guardedWrites.observe(this.#single);
+    this.fixedLockOwners.observe(index, body, this.#single);
     if (outcome === null) return;
     const answer: Answer = outcome.ok
       ? { kind: 'command', response: outcome.response }

@@ -35,6 +35,7 @@ import { runBulkLeader } from './bulk-leader.ts';
 import { Checkers } from './checkers.ts';
 import { CounterWorkload } from './counter-workload.ts';
 import { EngineHosts } from './engine-hosts.ts';
+import { type FixedLockFigures, FixedLockWorkload } from './fixed-lock-workload.ts';
 import { isolateJobs, JobWorkload } from './job-workload.ts';
 import { judgeHistory } from './judge-history.ts';
 import { LeaseWorkload } from './lease-workload.ts';
@@ -79,6 +80,7 @@ export type RunFigures = {
   readonly hadSlowTransfer: boolean;
   readonly snapshots: SnapshotFigures;
   readonly locks: LockFigures;
+  readonly fixedLock?: FixedLockFigures | undefined;
   readonly access: AccessFigures;
   /** The number of runs of the scheduled job. */
   readonly jobRuns: number;
@@ -134,6 +136,7 @@ class Run {
   readonly #clients: readonly KeyValueClient[];
   readonly #workloads: readonly Workload[];
   readonly #locks: LockWorkload;
+  readonly #fixedLock: FixedLockWorkload | null;
   readonly #access: AccessWorkload;
   readonly #jobs: JobWorkload;
   readonly #counters: CounterWorkload;
@@ -207,6 +210,7 @@ class Run {
       return new KeyValueClient({ ...parts, number, workload, random, recorder, faults: plan.faults });
     });
     this.#locks = new LockWorkload(plan.locks, parts, leaseEnds);
+    this.#fixedLock = plan.fixedLock === undefined ? null : new FixedLockWorkload(plan, parts, report);
     this.#access = new AccessWorkload(plan, parts, this.#checkers.stateMachineSafety);
     this.#jobs = new JobWorkload(plan.jobs, parts);
     this.#counters = new CounterWorkload(plan.counters ?? 0, parts);
@@ -233,9 +237,15 @@ class Run {
       new ApplicationWorkload(plan, parts, this.#checkers.stateMachineSafety),
       this.#counters,
       ...(plan.quotas === undefined ? [] : [new TenantWorkload(plan.quotas, parts)]),
-      ...[this.#progress, this.#ballast, this.#backup, this.#undo, this.#plain, this.#services].filter(
-        (workload) => workload !== null,
-      ),
+      ...[
+        this.#progress,
+        this.#ballast,
+        this.#backup,
+        this.#undo,
+        this.#plain,
+        this.#services,
+        this.#fixedLock,
+      ].filter((workload) => workload !== null),
     ];
   }
 
@@ -290,6 +300,7 @@ class Run {
         hadSlowTransfer: this.#hadSlowTransfer || this.#cluster.transfers.wasSlow,
         snapshots: this.#snapshotCounts.figures,
         locks: this.#locks.figures,
+        fixedLock: this.#fixedLock?.figures,
         access: this.#access.figures,
         jobRuns: this.#jobs.starts.length,
         increments: this.#counters.answered,
