@@ -150,7 +150,7 @@ const limitMutations: readonly Mutation[] = [
   mutation(
     'put-passes-quota',
     'a put exceeds the limit of its prefix',
-    [executor, 'if (map.quotas.size > 0) checkQuotasOfPut(map, body.put);', ''],
+    [executor, 'if (map.quotas.size > 0)\n          checkQuotasOfPut(', 'if (false) checkQuotasOfPut('],
     tenants,
     model,
   ),
@@ -175,7 +175,7 @@ const limitMutations: readonly Mutation[] = [
   mutation(
     'transaction-passes-quota',
     'a transaction exceeds the limit of its prefix',
-    [transaction, 'if (map.quotas.size > 0) checkQuotasOfPlan(map, request, plan, checked.sums);', ''],
+    [transaction, 'if (map.quotas.size > 0) checkQuotasOfPlan(', 'if (false) checkQuotasOfPlan('],
     tenants,
     model,
   ),
@@ -226,7 +226,11 @@ const reserveMutations: readonly Mutation[] = [
   mutation(
     'reserve-ignores-marks',
     'a full store refuses the transactions of locks and leaders',
-    [reserve, 'toReserveLevel(body.txn.reserveLevel)', 'none'],
+    [
+      reserve,
+      'const level = levelByGrowth(',
+      'if (body.txn) body = { ...body, txn: { ...body.txn, reserveLevel: 0 } }; const level = levelByGrowth(',
+    ],
     model,
     full,
   ),
@@ -239,13 +243,13 @@ const reserveMutations: readonly Mutation[] = [
   mutation(
     'whole-reserve-for-long-leases',
     'long leases use up the part of the reserve that locks need',
-    [reserve, 'TTL <= shortTtlSeconds && ', ''],
+    [reserve, 'TTL <= ephemeralTtlMaxSeconds && ', ''],
     model,
   ),
   mutation(
     'reserve-below-version-7',
     'an upgraded member executes a write that the old members of its full cluster refuse',
-    [executor, 'versions.clusterVersion >= quotasVersion ?', 'true ?'],
+    [reserve, 'if (clusterVersion < quotasVersion) return none;', ''],
     model,
   ),
 ];
