@@ -173,7 +173,7 @@ class FaultRun {
       await rm(dataDir, { recursive: true, force: true });
       await restoreMemberAt(
         { dataDir },
-        { url: this.#service().backupUrl ?? '', revision, bumpRevision: 1_000_000, wait: false },
+        { url: this.#service().backupUrl ?? '', revision, bumpRevision: 1_000_000 },
       );
     });
     return this.#processes.open({ dataDir });
