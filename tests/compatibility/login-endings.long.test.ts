@@ -52,7 +52,7 @@ async function administer({ endpoint }: Store, steps: readonly Change[]): Promis
 
 async function rootAt(endpoint: string): Promise<Gateway> {
   const { token } = await new Gateway(endpoint).call('auth/authenticate', { name: 'root', password });
-  return new Gateway(endpoint, token === undefined ? null : String(token));
+  return new Gateway(endpoint, typeof token === 'string' ? token : null);
 }
 
 async function prepare(store: Store, names: readonly string[]): Promise<void> {
@@ -107,7 +107,7 @@ async function afterExpiry(store: Store): Promise<Answers> {
   // Each use prolongs the token.
   do await setTimeout(3_000);
   while ((await probe.read()) === 'ok');
-  return newCalls(store, token);
+  return await newCalls(store, token);
 }
 
 async function inBoth<Result>(

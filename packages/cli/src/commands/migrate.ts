@@ -34,7 +34,7 @@ export function addMigrate(program: Command, cli: Invocation): void {
     .option(
       '--allow-overwrites <prefix>',
       'accept that a running program overwrites these keys after the snapshot; repeatable',
-      (prefix: string, before: readonly string[] = []) => [...before, prefix],
+      (prefix: string, before: readonly string[] | undefined) => [...(before ?? []), prefix],
     )
     .option('--json', 'print JSON')
     .optionsGroup('Connection:')
