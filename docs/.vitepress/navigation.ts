@@ -70,7 +70,11 @@ const sections: readonly Section[] = [
         'docs/guides/tracing.md',
         'docs/guides/one-round-trip-writes.md',
       ],
-      'Other clients': ['docs/guides/any-language.md', 'docs/guides/memcached.md'],
+      'Other clients': [
+        'docs/guides/any-language.md',
+        'docs/guides/etcd-programs.md',
+        'docs/guides/memcached.md',
+      ],
     },
   },
   {
