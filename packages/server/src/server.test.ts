@@ -576,8 +576,7 @@ test('a forced start answers probes while it waits for the owners of locks, and 
   const options = { logger: new RecordingLogger(), version: '0.0.0-test', signal: controller.signal };
   const starting = startServer(configuration, { ...options, onWaiting: waits.resolve });
   assert.match(await Promise.race([waits.promise, starting]), /^waiting \d+ s, because the owners/);
-  const statusOf = async (path: string) => (await fetch(url + path)).status;
-  assert.deepEqual([await statusOf('/livez'), await statusOf('/readyz')], [200, 503]);
+  assert.deepEqual([(await fetch(`${url}/livez`)).status, (await fetch(`${url}/readyz`)).status], [200, 503]);
   controller.abort();
   await assert.rejects(starting, { code: 'start-cancelled' });
   await assert.rejects(start(alone(directory)), /did not finish/);

@@ -10,5 +10,5 @@ export const noWaitDescription =
 
 /** What a command says before it waits for the owners of revoked locks. */
 export function waitNotice(reason: Wording): string {
-  return `${reason}. If the old cluster has been down that long, you can interrupt this, and repeat it with --no-wait.`;
+  return `${String(reason)}. If the old cluster has been down that long, you can interrupt this, and repeat it with --no-wait.`;
 }
