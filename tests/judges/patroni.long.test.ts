@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { missingCommand } from '../system/harness/command.ts';
 import { eventually } from '../system/harness/eventually.ts';
-import { freePorts } from '../system/harness/free-ports.ts';
+import { freePortRange, freePorts } from '../system/harness/free-ports.ts';
+import { Guide } from '../system/harness/guide.ts';
 import { TemporaryDirectory } from '../system/harness/temporary-directory.ts';
 import { TestCluster } from '../system/harness/test-cluster.ts';
+import { EtcdProcess } from '../compatibility/harness/etcd-process.ts';
 import { debianEtcd, missingDebianEtcd } from '../compatibility/harness/etcd-release.ts';
 import { Gateway } from './moves/gateway.ts';
 import { MovingStore } from './moves/moving-store.ts';
@@ -116,4 +120,61 @@ test('Patroni keeps its primary while its store moves from etcd and back', {
     assert.deepEqual(await pairOf(nodes), [primary, replica]);
     assert.deepEqual(await tenure(), first);
   }
+});
+
+test('the steps of "From etcd to Quorate" move a paused Patroni whose database takes writes', {
+  skip: skip || missingDebianEtcd,
+}, async (context) => {
+  const page = 'docs/getting-started/from-etcd.md';
+  await using directory = await TemporaryDirectory.create();
+  const base = await freePortRange(4);
+  await using etcd = await EtcdProcess.start({ endpoint: `127.0.0.1:${base}`, peerPort: base + 1 });
+  const target = `127.0.0.1:${base + 2}`;
+  const nodes = await startNodes(context, {
+    directory: directory.path,
+    endpoints: [etcd.endpoint],
+    isPatient: true,
+  });
+  const [primary, replica] = await pairOf(nodes);
+  await primary.query('CREATE TABLE kept (number int)');
+  const tenure = async (endpoint: string): Promise<readonly unknown[]> => [
+    (await new Gateway(endpoint).get('/service/judge/leader')).value,
+    await primary.query('SELECT pg_postmaster_start_time(), pg_is_in_recovery()'),
+  ];
+  const publishesTo = async (gateway: Gateway): Promise<void> => {
+    const revision = await gateway.revision();
+    await eventually(`Patroni writes to ${gateway.endpoint}`, async () => {
+      await primary.query('INSERT INTO kept VALUES (1)');
+      for (const key of ['status', 'members/one', 'members/two'])
+        assert(Number((await gateway.get(`/service/judge/${key}`)).mod_revision) > revision, key);
+    });
+  };
+  const first = await tenure(etcd.endpoint);
+
+  const guide = new Guide(page, directory.path, { 2379: base, 10000: 2, 12379: base + 2 });
+  const text = await readFile(join(import.meta.dirname, '../..', page), 'utf8');
+  const allowed = /`(--allow-overwrites [^`]+)`/.exec(text)?.[1]?.replaceAll('SCOPE', 'judge');
+  await primary.pause(true);
+  const moved = await guide.succeeds(`${guide.block('--port-offset').trim()} ${allowed}`);
+  const [serve = '', printedCompare = ''] = moved.match(/(?<=^ {2}npx )quorate .*/gm) ?? [];
+  await using member = guide.start(serve);
+  await member.prints(/ready to serve client requests/);
+  await publishesTo(new Gateway(etcd.endpoint));
+  assert.match(await guide.succeeds(printedCompare), /\d+ allowed overwrites/);
+  const compare = guide.block('--compare').trim();
+  await guide.succeeds(`${compare} ${allowed}`);
+  const refused = await guide.run(compare);
+  assert.equal(refused.code, 1);
+  assert.match(refused.stdout, /first key: \/service\/judge\/[^]*--allow-overwrites/);
+
+  for (const node of nodes) {
+    await node.configureStore(JSON.stringify({ etcd3: { hosts: [target] } }));
+    await node.stop();
+    await node.start();
+  }
+  await etcd.stop();
+  await publishesTo(new Gateway(target));
+  await primary.pause(false);
+  assert.deepEqual(await pairOf(nodes), [primary, replica]);
+  assert.deepEqual(await tenure(target), first);
 });

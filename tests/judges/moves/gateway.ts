@@ -4,7 +4,12 @@ import { type IncomingMessage, request } from 'node:http';
 import { createInterface } from 'node:readline';
 import { json } from 'node:stream/consumers';
 
-export type KeyValue = { readonly key: string; readonly mod_revision: string; readonly lease?: string };
+export type KeyValue = {
+  readonly key: string;
+  readonly value?: string;
+  readonly mod_revision: string;
+  readonly lease?: string;
+};
 
 /** An answer with only the revision of its header, or the `code` and `message` of an error. */
 export type Answer = { readonly revision?: number; readonly [field: string]: unknown };
