@@ -21,7 +21,7 @@ function clientOf({ clock }: ReplicaCluster, member: Replica) {
     call,
     grant,
     /** Grants leases until one is refused, and returns them. */
-    async fill(options?: Grant): Promise<bigint[]> {
+    async grantAll(options?: Grant): Promise<bigint[]> {
       const ids: bigint[] = [];
       await assert.rejects(async () => {
         while (ids.length < 100) ids.push(await grant(options));
@@ -48,25 +48,25 @@ test("a user's leases without keys get a sixteenth of the quota, and a longer na
   const [started, leader] = await start(1, { spaceQuotaBytes: 16 * 64 * 40 });
   await using cluster = started;
   const client = clientOf(cluster, leader);
-  assert.equal((await client.fill()).length, 41);
+  assert.equal((await client.grantAll()).length, 41);
   await requireLogins(cluster, leader);
-  assert.equal((await client.fill({ author: ada })).length, 38);
-  assert.equal((await client.fill({ author: root })).length, 38);
+  assert.equal((await client.grantAll({ author: ada })).length, 38);
+  assert.equal((await client.grantAll({ author: root })).length, 38);
 });
 
 test('at the limit, short leases and the TTLs of keys go on, and a key or a revocation makes room', async () => {
   const [started, leader] = await start(1, { keylessLeasesMax: 2 });
   await using cluster = started;
   const client = clientOf(cluster, leader);
-  const [first = 0n, second = 0n] = await client.fill();
+  const [first = 0n, second = 0n] = await client.grantAll();
   await assert.rejects(client.grant({ ttlSeconds: 301 }), tooMany);
   await assert.rejects(client.grant({ id: ownershipLeaseId(1n), forKeys: true }), tooMany);
   await client.grant({ ttlSeconds: 300 });
-  assert.equal((await client.fill({ forKeys: true })).length, 3);
+  assert.equal((await client.grantAll({ forKeys: true })).length, 3);
   await client.putWithTtl('a');
   await client.put('b', first);
   await client.revoke(second);
-  assert.equal((await client.fill()).length, 2);
+  assert.equal((await client.grantAll()).length, 2);
 });
 
 test('a cache with a lease for each put goes on with new keys, and reaches the limit with overwrites', async () => {
@@ -96,10 +96,10 @@ test('a follower that has missed a revocation catches up instead of refusing', a
   await using cluster = started;
   const id = cluster.ids.find((each) => each !== leader.status().memberId) ?? assert.fail();
   const follower = cluster.member(Number(id));
-  const [lease = 0n] = await clientOf(cluster, follower).fill();
+  const [lease = 0n] = await clientOf(cluster, follower).grantAll();
   cluster.disconnect(id);
   await clientOf(cluster, leader).revoke(lease);
   cluster.reconnect(id);
   assert.equal(follower.store.keylessLeases('', true), 1);
-  assert.equal((await clientOf(cluster, follower).fill()).length, 1);
+  assert.equal((await clientOf(cluster, follower).grantAll()).length, 1);
 });
