@@ -267,7 +267,8 @@ export class ModelStore {
     this.#checkSpace({ $case: 'putWithTtl', putWithTtl: { put, ttl } });
     const hasKey = recordsAt(this.#state, this.revision).some(({ key }) => key === text(put.key));
     if ((put.ignoreValue || put.ignoreLease) && !hasKey) throw new StoreError('key-not-found');
-    this.#checkQuotas({ $case: 'put', put });
+    // The lease is only the key's TTL, so the put gets no reserve, even if an ephemeral lease has that id.
+    this.#checkQuotas({ $case: 'put', put: { ...put, lease: 0n } });
     this.#grant(put.lease, ttl);
     this.#setEndTime(put.lease, ttl * 1000, false);
     return { $case: 'putWithTtl', put: this.#executeKeys({ $case: 'put', put }), lease: put.lease, ttl };
