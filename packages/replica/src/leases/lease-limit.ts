@@ -10,6 +10,7 @@ const quotaRatio = 1 / 16;
 /** About what a lease takes in SQLite and in segments. Each byte of its user's name adds more, because pages have gaps. */
 const leaseBytes = 64;
 const bytesPerNameByte = 1.25;
+const encoder = new TextEncoder();
 
 /**
  * Whether a grant must be refused, because it is long and its user has too many long leases without keys. Grants that
@@ -24,7 +25,7 @@ export function exceedsLeaseLimit(
   if (TTL <= ephemeralTtlMaxSeconds) return false;
   const user = author?.user ?? '';
   const count = store.keylessLeases(user, forKeys !== true || isOwnershipLease(ID));
-  const bytes = count * (leaseBytes + Buffer.byteLength(user) * bytesPerNameByte);
+  const bytes = count * (leaseBytes + encoder.encode(user).length * bytesPerNameByte);
   if (count <= keylessLeasesMax && bytes <= spaceQuotaBytes * quotaRatio) return false;
   // A retry adds no lease. It must get its first answer, or `lease-exists`.
   const isDuplicate = session !== undefined && store.sessions.isFinished(session.session, session.sequence);
