@@ -27,7 +27,7 @@ export const ephemeralKeyMutations: readonly Mutation[] = [
   mutation(
     'undo-brings-back-a-lock',
     'an undo brings back a lock that its owner has released',
-    [difference, "fate?.kind === 'granted' && fate.isEphemeral", 'false'],
+    [difference, 'isHeld || wasOwned', 'isHeld'],
     undone,
   ),
   mutation(

@@ -15,7 +15,7 @@ test('what a failing bucket holds restores the true history, and undoes mistakes
   };
   for (let seed = 1; seed <= (process.env['QUORATE_TEST_SHORT'] === '1' ? 6 : 40); seed += 1) {
     const { violation, figures } = await runInThread(
-      drawPlan(seed, { backup: true, http: false, services: false }),
+      drawPlan(seed, { backup: true, http: false, services: false, fixedLock: false }),
       'off',
     );
     assert.equal(violation, null, `seed ${seed}`);

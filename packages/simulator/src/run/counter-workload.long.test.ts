@@ -14,6 +14,7 @@ const others = {
   workersMax: 0,
   http: false,
   services: false,
+  fixedLock: false,
 };
 
 for (const mode of modes) {
