@@ -47,8 +47,8 @@ export const ephemeralKeyMutations: readonly Mutation[] = [
     'a member refuses a lock because of its estimate of the quota of an absent member',
     [
       'packages/replica/src/integrity/alarms.ts',
-      " || level === reserveLevels.whole || body.$case === 'leaseGrant'",
-      '',
+      "level === reserveLevels.whole || body.$case === 'leaseGrant'",
+      'false',
     ],
     quietAndFull,
   ),

@@ -3,6 +3,7 @@ import {
   type AlarmRequest,
   AlarmRequest_AlarmAction as AlarmAction,
   AlarmType,
+  ephemeralKeysVersion,
   reserveLevels,
 } from '@quorate/protocol';
 import { advice, describeUsage, logged, setting } from '@quorate/text';
@@ -82,7 +83,8 @@ export class Alarms implements Feature {
 
   /**
    * Refuses a write that would take another member, which is full and has a smaller quota, beyond its reserve. That quota
-   * is an estimate, which must not cost a lock, so coordination and leases are never refused here.
+   * is an estimate, which must not cost a lock, so coordination and leases are never refused here. Cluster version 7
+   * cannot tell them from overwrites.
    */
   #protectSmallerMember(body: CommandBody, bytes: number): void {
     const { store, memberId } = this.#driver;
@@ -90,7 +92,9 @@ export class Alarms implements Feature {
       .alarms()
       .some(({ alarm, memberID }) => alarm === AlarmType.NOSPACE && memberID !== memberId && memberID !== 0n);
     const level = isOtherFull && takesSpace(body) ? this.#reserve.levelOf(body) : reserveLevels.none;
-    if (level === reserveLevels.none || level === reserveLevels.whole || body.$case === 'leaseGrant') return;
+    if (level === reserveLevels.none) return;
+    const isCoordination = level === reserveLevels.whole || body.$case === 'leaseGrant';
+    if (isCoordination && store.versions.clusterVersion >= ephemeralKeysVersion) return;
     const limitBytes = this.#reserve.limitOfSmallerMember(level, this.#quotaBytes * roomAgainRatio);
     if (this.#usedBytes + store.writtenBytes - this.#writtenBytes + bytes > limitBytes)
       throw new StoreError('no-space');
