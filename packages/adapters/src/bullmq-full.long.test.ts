@@ -296,21 +296,26 @@ test('a full queue trims no queue outside its quota, and its further refusals wr
   assert.equal(await client.count({ prefix: 'bullmq/bull:other/events/' }), 1);
 });
 
-test('old minutes of metrics make room, and are not reported as minutes without jobs', async () => {
+test("a producer's trim keeps the receipt that a worker needs after an unknown outcome", async () => {
+  await using setup = await open(limits[2]);
+  const { client } = setup;
+  await setup.add();
+  const job = await setup.openWorker(null).getNextJob('token', { block: false });
+  await job.log('once');
+  const { modRevision } = await client.get('bullmq/bull:mail/status/1');
+  await setup.fill();
+  const left = await Array.fromAsync(client.range({ prefix: 'bullmq/bull:mail/events/' }));
+  assert.deepEqual(
+    left.map((entry) => entry.modRevision),
+    [modRevision],
+  );
+});
+
+test('a queue is trimmed although the prefix of its quota ends like that of another quota', async () => {
   await using setup = await open({ ...limits[2], quota: null });
   const { client, queue } = setup;
-  await queue.waitUntilReady();
-  const prefix = 'bullmq/bull:mail/metrics/completed';
-  const head = { count: 5_050, previousCount: 5_050, previousTime: 0, end: 100, length: 100 };
-  await client.put(prefix, JSON.stringify(head));
-  for (let minute = 0; minute < 100; minute += 1)
-    await client.put(`${prefix}/${String(minute).padStart(16, '0')}`, String(minute + 1));
-  await client.quotas.set('', { maxKeys: 102 });
-  await setup.add();
-  const { data, meta } = await queue.getMetrics('completed');
-  assert.deepEqual(
-    data,
-    Array.from({ length: 50 }, (_, index) => 100 - index),
-  );
-  assert.equal(meta.count, 5_050);
+  for (const prefix of ['bullmq/bull:mail/', 'mail/']) await client.quotas.set(prefix, { maxKeys: 50 });
+  for (let count = 0; count < 100; count += 1)
+    await queue.getBackend().publishEvent({ event: 'note' }, 10_000);
+  assert.ok((await client.count({ prefix: 'bullmq/bull:mail/events/' })) <= 50);
 });

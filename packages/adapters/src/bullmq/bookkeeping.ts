@@ -1,14 +1,7 @@
-import {
-  type CallOptions,
-  compare,
-  operation,
-  type QuorateClient,
-  QuorateError,
-  transactionOperationsMax,
-} from '@quorate/client';
+import { operation, type QuorateClient, QuorateError, transactionOperationsMax } from '@quorate/client';
 import { findQueues } from './inspection/find-queues.ts';
 import { isTransient, lacksSpace, pause, type ProducerTimeouts, withinTime } from './runner/outages.ts';
-import { type FinishedState, type Metrics, nameIn, QueueKeys } from './store/layout.ts';
+import { QueueKeys } from './store/layout.ts';
 import { QueueReader } from './store/queue-reader.ts';
 import { trimEvents } from './waits/events.ts';
 
@@ -20,10 +13,10 @@ const compactionPauseMs = 200;
 const listingMaxAgeMs = 1_000;
 const queuesMax = 1_000;
 
-/** The keys with a prefix, and a function that removes old ones. `count` is the number of those keys. */
-type Records = { readonly prefix: string; trim(count: number): Promise<unknown> };
+/** What a trim leaves of the events: the newer half, only the receipts of active jobs, or nothing. */
+type Kept = 'half' | 'receipts' | 'nothing';
 
-/** Trims the queues' events, and then their metrics, when a write finds no room. */
+/** Trims the queues' events when a write finds no room. Metrics stay like finished jobs, because the program has asked for them. */
 export class Bookkeeping {
   readonly #client: QuorateClient;
   readonly #timeouts: ProducerTimeouts;
@@ -36,8 +29,11 @@ export class Bookkeeping {
     this.#timeouts = timeouts;
   }
 
-  /** Calls `write`. After each refusal for lack of space, trims and calls it again, until nothing is left to trim. */
-  async withRoom<Result>(queue: QueueKeys, write: () => Promise<Result>): Promise<Result> {
+  /**
+   * Calls `write`. After each refusal for lack of space, trims and calls it again, until nothing is left to trim. Only a
+   * worker removes the receipts of active jobs, because those stay until workers can finish the jobs.
+   */
+  async withRoom<Result>(queue: QueueKeys, isWorker: boolean, write: () => Promise<Result>): Promise<Result> {
     // Even a trim that has found nothing is followed by one retry, because another process may have been faster.
     for (let retries = 0, hasTrimmed = true; ; retries += 1) {
       try {
@@ -46,10 +42,11 @@ export class Bookkeeping {
         if (!lacksSpace(error) || !hasTrimmed || retries === retriesMax) throw error;
         const listed = await this.#queueNames();
         const unlisted = listed.includes(queue.name) ? [] : [queue.name];
-        const name = error.message + unlisted.join();
+        const kept = retries === 0 ? 'half' : isWorker ? 'nothing' : 'receipts';
+        const name = kept + error.message + unlisted.join();
         const trim =
           this.#trims.get(name) ??
-          this.#trim([...listed, ...unlisted], error, retries === 0)
+          this.#trim([...listed, ...unlisted], error, kept)
             .catch(orElse(false))
             .finally(() => this.#trims.delete(name));
         this.#trims.set(name, trim);
@@ -72,69 +69,46 @@ export class Bookkeeping {
   }
 
   /** Resolves to false if these queues have nothing to trim under the limit that has refused the write. */
-  async #trim(names: readonly string[], refusal: QuorateError, keepsSomeEvents: boolean): Promise<boolean> {
+  async #trim(names: readonly string[], refusal: QuorateError, kept: Kept): Promise<boolean> {
     const client = this.#client;
     return withinTime(this.#timeouts, async (options) => {
-      // Queues outside the full prefix keep their events. The refusal's message ends with that prefix.
+      // Queues outside the full prefix keep their events. The refusal's message ends with that prefix, after the client's
+      // namespace, so the longest match is the right one.
       const quotas = refusal.code === 'quota-exceeded' ? await client.quotas.list(options) : [];
-      const prefixes = quotas.map(({ prefixText }) => prefixText);
+      const prefixes = quotas.map(({ prefixText }) => prefixText).sort((a, b) => a.length - b.length);
       const full = prefixes.findLast((prefix) => refusal.message.includes(`${prefix}"`)) ?? '';
       const readers = names
         .map((name) => new QueueReader(client, new QueueKeys(name), options))
         .filter(({ keys }) => keys.root.startsWith(full));
-      const events = readers.map((reader) => ({
-        prefix: reader.keys.events,
-        trim: async (count: number) => trimEvents(reader, keepsSomeEvents ? Math.floor(count / 2) : 0),
-      }));
-      const metrics = readers.flatMap((reader) => [
-        minutesOf(reader, 'completed'),
-        minutesOf(reader, 'failed'),
-      ]);
-      return (await trimExisting(client, events, options)) || trimExisting(client, metrics, options);
+      let hasTrimmed = false;
+      while (readers.length > 0) {
+        // One request counts the events of many queues.
+        const part = readers.splice(0, transactionOperationsMax);
+        const counts = part.map(({ keys }) => operation.range({ prefix: keys.events }, { countOnly: true }));
+        const { results } = await client
+          .transaction()
+          .then(...counts)
+          .commit(options);
+        const trims = part.map(async (reader, index) => {
+          const result = results[index];
+          return (
+            result?.kind === 'range' &&
+            result.count > 0 &&
+            trimQueue(reader, result.count, kept).catch(orElse(false))
+          );
+        });
+        if ((await Promise.all(trims)).includes(true)) hasTrimmed = true;
+      }
+      return hasTrimmed;
     });
   }
 }
 
-/** Trims those of the records that have keys, and resolves to whether there were any. One request counts many. */
-async function trimExisting(client: QuorateClient, all: Records[], options: CallOptions): Promise<boolean> {
-  let hasTrimmed = false;
-  while (all.length > 0) {
-    const part = all.splice(0, transactionOperationsMax);
-    const counts = part.map(({ prefix }) => operation.range({ prefix }, { countOnly: true }));
-    const { results } = await client
-      .transaction()
-      .then(...counts)
-      .commit(options);
-    const trims = results.map(async (result, index) => {
-      if (result.kind !== 'range' || result.count === 0) return;
-      await part[index]?.trim(result.count);
-      hasTrimmed = true;
-    });
-    await Promise.all(trims.map(async (trim) => trim.catch(orElse(undefined))));
-  }
-  return hasTrimmed;
-}
-
-/** Trimming removes the older half of the minutes. It also lowers `length`, or they would be reported as without jobs. */
-function minutesOf(reader: QueueReader, state: FinishedState): Records {
-  const { client, keys, callOptions } = reader;
-  const prefix = keys.minute(state);
-  const trim = async (count: number): Promise<void> => {
-    const head = await client.get(keys.metrics(state), callOptions);
-    const last = (await reader.list({ prefix }, { keysOnly: true })).at(-1 - Math.floor(count / 2));
-    if (head === null || last === undefined) return;
-    const [metrics, start] = [head.json() as Metrics, Number(nameIn(last.keyText())) + 1];
-    const shorter = JSON.stringify({ ...metrics, length: Math.min(metrics.length, metrics.end - start) });
-    await client
-      .transaction()
-      .if(compare(head.key, 'modRevision', '=', head.modRevision))
-      .then(
-        operation.put(head.key, shorter),
-        operation.deleteRange({ from: prefix, to: keys.minute(state, start) }),
-      )
-      .commit(callOptions);
-  };
-  return { prefix, trim };
+/** Trims a queue that has `count` keys of events. Resolves to false if another trim would not help either. */
+async function trimQueue(reader: QueueReader, count: number, kept: Kept): Promise<boolean> {
+  const removed = await trimEvents(reader, kept === 'half' ? Math.floor(count / 2) : 0, kept !== 'nothing');
+  // A receipt may have no events.
+  return removed > 0 || kept === 'half' || (await reader.count({ prefix: reader.keys.events })) < count;
 }
 
 /**

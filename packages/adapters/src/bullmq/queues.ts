@@ -77,7 +77,7 @@ export class Queues {
           contention: new Contention(),
         })),
         timeouts: role === 'worker' ? null : this.#timeouts,
-        withRoom: async (write) => this.#bookkeeping.withRoom(queue, write),
+        withRoom: async (write) => this.#bookkeeping.withRoom(queue, role === 'worker', write),
         onEvents: (keys, count) => this.noteEvents(keys, count),
         onIdle: () => this.#lanes.delete(name),
       });

@@ -2,7 +2,7 @@ import { type KeyValue, operation, QuorateError } from '@quorate/client';
 import { nested } from '../runner/checked-commit.ts';
 import { isTransient, pause, pauseAfter } from '../runner/outages.ts';
 import { timerMaxMs } from '../store/given.ts';
-import { eventCountIn, parseEvents } from '../store/layout.ts';
+import { eventCountIn, nameIn, parseEvents } from '../store/layout.ts';
 import type { QueueReader } from '../store/queue-reader.ts';
 
 /**
@@ -138,12 +138,23 @@ function entriesAfter(position: Position, entry: KeyValue): StreamEntry[] {
   return entry.modRevision > position.revision ? entries : entries.slice(position.index + 1);
 }
 
-/** Removes the oldest events, and keeps at least `keep`. Resolves to the number of removed events. */
-export async function trimEvents(reader: QueueReader, keep: number): Promise<number> {
+/**
+ * Removes the oldest events, and keeps at least `keep`. Resolves to the number of removed events. With `sparesReceipts`, the
+ * key of each active job's latest commit stays too, because a worker that is cut off will look for it.
+ */
+export async function trimEvents(reader: QueueReader, keep: number, sparesReceipts = false): Promise<number> {
   const { client, keys, callOptions } = reader;
   const entries = await reader.list({ prefix: keys.events }, { keysOnly: true });
+  const active = sparesReceipts
+    ? await reader.list({ prefix: keys.index('active') }, { keysOnly: true })
+    : [];
+  const statusKeys = active.map((entry) => keys.status(nameIn(entry.keyText())));
+  const statuses =
+    active.length === 0 ? [] : await client.getMany(statusKeys, { chunked: true, ...callOptions });
+  const spared = new Set(statuses.map((status) => status?.modRevision));
   let [kept, removed] = [0, 0];
   const unwanted = entries
+    .filter(({ modRevision }) => !spared.has(modRevision))
     .sort((a, b) => b.modRevision - a.modRevision)
     .filter((entry) => {
       const count = eventCountIn(entry.keyText());
