@@ -150,7 +150,7 @@ const limitMutations: readonly Mutation[] = [
   mutation(
     'put-passes-quota',
     'a put exceeds the limit of its prefix',
-    [executor, 'if (map.quotas.size > 0)\n          checkQuotasOfPut(', 'if (false) checkQuotasOfPut('],
+    [executor, 'if (map.quotas.size > 0) this.#checkQuotasOfPut(body.put);', ''],
     tenants,
     model,
   ),
