@@ -1,4 +1,3 @@
-import assert from 'node:assert/strict';
 import { staleReportsEntryName } from '../cluster/alarm-table.ts';
 import { termsEntryName } from '../cluster/term-table.ts';
 import type { Fact, PositionedRecord } from '../engine/engine.ts';
@@ -42,8 +41,8 @@ export type Restoration = {
   readonly appliedIndex: number;
   readonly appliedTerm: number;
   /**
-   * A number that is added to the revision, so that it is higher than any that a client has seen. Any but 0 needs
-   * `markCompacted`, and revokes the leases of ephemeral keys. The caller must then wait for their owners.
+   * A number that is added to the revision, so that it is higher than any that a client has seen. Together with
+   * `markCompacted`, any but 0 revokes the leases of ephemeral keys. The caller must then wait for their owners.
    */
   readonly bumpRevision: number;
   /** Removes older versions. Clients that watch from an old revision learn that it is compacted. */
@@ -99,7 +98,6 @@ export async function* restoredContent(
   open: () => AsyncIterable<Uint8Array>,
   restoration: Restoration,
 ): AsyncGenerator<Uint8Array, void> {
-  assert(restoration.markCompacted || restoration.bumpRevision === 0, 'a bump compacts the history');
   const ephemeral = new EphemeralLeases();
   const surveyed = restoration.markCompacted
     ? await survey(open(), restoration.bumpRevision > 0 ? ephemeral : null)
