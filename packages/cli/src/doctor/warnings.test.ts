@@ -53,6 +53,7 @@ const checks: Readonly<Record<string, readonly (string | null)[]>> = {
   'server/src/lifecycle/joining/replace-member.ts': [down, event],
   'server/src/lifecycle/joining/replacement-request.ts': [event],
   'server/src/lifecycle/joining/start-after-restore.ts': [event],
+  'server/src/lifecycle/recovery/restart-alone.ts': [down],
   'server/src/lifecycle/repairing-server.ts': [down, down, down],
   'server/src/network/listen/descriptor-reserve.ts': [recurs],
   'server/src/network/listen/refusal-log.ts': [recurs],
