@@ -130,7 +130,7 @@ export class Queues {
     this.#cleanUp(queue, 'events', async () => {
       await this.readInBackground(queue, async (reader) => {
         const { fields } = await reader.meta();
-        await trimEvents(reader, keep ?? Number(fields['opts.maxLenEvents'] ?? defaultEventsMax));
+        await trimEvents(reader, keep ?? Number(fields['opts.maxLenEvents'] ?? defaultEventsMax), true);
       });
     });
   }
