@@ -53,6 +53,8 @@ export class NodeAgent implements AsyncDisposable {
       for (const [one, other] of [[socket, target] as const, [target, socket] as const]) {
         one.pipe(other);
         one.on('error', () => other.destroy());
+        // A socket with unread bytes would otherwise stay open, and keep the service from closing.
+        one.on('close', () => other.destroySoon());
       }
     });
     writeFileSync(this.#names, '');
