@@ -314,7 +314,8 @@ test("a producer's trim keeps the receipt that a worker needs after an unknown o
 test('a queue is trimmed although the prefix of its quota ends like that of another quota', async () => {
   await using setup = await open({ ...limits[2], quota: null });
   const { client, queue } = setup;
-  for (const prefix of ['bullmq/bull:mail/', 'mail/']) await client.quotas.set(prefix, { maxKeys: 50 });
+  for (const prefix of ['bullmq/bull:mail/', 'bullmq/mail/'])
+    await client.quotas.set(prefix, { maxKeys: 50 });
   for (let count = 0; count < 100; count += 1)
     await queue.getBackend().publishEvent({ event: 'note' }, 10_000);
   assert.ok((await client.count({ prefix: 'bullmq/bull:mail/events/' })) <= 50);

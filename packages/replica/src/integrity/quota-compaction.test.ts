@@ -419,6 +419,17 @@ describe('the reserve', () => {
     assert.ok(used > 0.4 && used < 1.2, `${used} of the reserve is in use`);
   });
 
+  test('of a member with a smaller quota limits locks too at cluster version 7', async () => {
+    await using world = await World.start({
+      limits: { spaceQuotaBytes: 100 * quotaBytes },
+      versionPolicy: () => ({ max: 7, isHeld: true }),
+    });
+    await world.restart(world.follower, { spaceQuotaBytes: quotaBytes });
+    await world.fill(insert);
+    const used = await exhaust(world, world.leader, 2);
+    assert.ok(used > 0.9 && used < 1.7, `${used} of the reserve is in use`);
+  });
+
   test('takes locks in an emptied store, while the member of the alarm is down and another has restarted', async () => {
     await using world = await World.start();
     const { cluster, leader, follower } = world;
@@ -432,6 +443,8 @@ describe('the reserve', () => {
     const restarted = await world.restart(follower, {});
     await cluster.awaitLeader();
     for (let turn = 1n; turn <= 50n; turn++) {
+      // The member measures itself at its ticks.
+      await cluster.clock.advance(20);
       assert.equal(await world.execute(restarted, grant(turn, turn % 2n === 0n ? 30 : 600)), 'done');
       assert.equal(await world.execute(restarted, claim(`lock/${turn}`, turn)), 'done');
       assert.equal(
