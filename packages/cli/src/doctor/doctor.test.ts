@@ -28,6 +28,12 @@ test('every warning and failure has advice, and no other finding has', () => {
   for (const { severity, advice } of findings) assert.equal(advice === null, severity === 'ok');
 });
 
+test('a disk without a size is not shown as full', () => {
+  const diagnosis = diagnosisOf({ disk: { ...diagnosisOf().disk, freeBytes: 0, totalBytes: 0 } });
+  const disk = checkMember(examined(1, { diagnosis }), nameOf).find(({ check }) => check === 'disk');
+  assert.deepEqual([disk.severity, disk.text], ['ok', 'the file system reports no size']);
+});
+
 test('the quorum check counts the voters that answer', () => {
   const quorum = (...members: ExaminedMember[]): string[] =>
     wrong(checkCluster(members, [])).filter((each) => each.startsWith('quorum'));

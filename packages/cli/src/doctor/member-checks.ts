@@ -135,7 +135,10 @@ function checkDisk(name: string, disk: MemberDiagnosis['disk']): readonly Findin
   const slowest = Math.max(...flushMs);
   const flushText = `a flush takes ${median.toFixed(1)} ms, at most ${slowest.toFixed(1)} ms`;
   const flush = levelOf(median, doctorLimits.flushMs);
-  const roomText = `${formatBytes(freeBytes)} of ${formatBytes(totalBytes)} free`;
+  const roomText =
+    totalBytes === 0
+      ? 'the file system reports no size'
+      : `${formatBytes(freeBytes)} of ${formatBytes(totalBytes)} free`;
   const room = totalBytes === 0 ? 'ok' : levelOf(1 - freeBytes / totalBytes, limits.diskUsed);
   const flushAdvice = 'Every write waits for a flush: use a faster local disk that no other program uses.';
   const roomAdvice = `Free space on the disk of ${dataDirectory}: a member stops when its disk is full.`;

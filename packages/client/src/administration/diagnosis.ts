@@ -8,6 +8,7 @@ export type MemberDiagnosis = {
   readonly disk: {
     readonly dataDirectory: string;
     readonly freeBytes: number;
+    /** 0 if the file system reports no size. `freeBytes` is 0 then too. */
     readonly totalBytes: number;
     /** How long it took to write and flush a small file, for each of several measurements. */
     readonly flushMs: readonly number[];

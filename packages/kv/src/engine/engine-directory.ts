@@ -1,4 +1,4 @@
-import { closeSync, constants, fsyncSync, mkdirSync, openSync, statfsSync } from 'node:fs';
+import { closeSync, constants, fsyncSync, mkdirSync, openSync, type StatsFs, statfsSync } from 'node:fs';
 import path from 'node:path';
 import { openFile } from '@quorate/protocol/runtime';
 import { codeOf, messageOf } from '@quorate/protocol/realms';
@@ -94,11 +94,27 @@ function createDirectory(directory: string, owner: FileOwner | null): string | n
   }
 }
 
-/** The space that is left on the file system of a directory. Throws an error of node:fs. */
+/** The space on the disk of a directory. */
+export type Space = { readonly freeBytes: number; readonly sizeBytes: number };
+
+/** The result of `statfs`. Node.js 22 and early versions of 24 have no `frsize`. */
+type BlockCounts = Pick<StatsFs, 'bavail' | 'blocks' | 'bsize'> & { readonly frsize?: number };
+
+/**
+ * Blocks are counted in units of `frsize`. `bsize` is the preferred I/O size: the same on most file systems, but 256
+ * times as large on a directory that Docker Desktop shares.
+ *
+ * Null if the file system reports no size, as ramfs and some FUSE mounts do. Their zero free blocks do not mean a full disk.
+ */
+export function toSpace({ bavail, blocks, bsize, frsize = 0 }: BlockCounts): Space | null {
+  if (blocks === 0) return null;
+  const blockBytes = frsize > 0 ? frsize : bsize;
+  return { freeBytes: bavail * blockBytes, sizeBytes: blocks * blockBytes };
+}
+
+/** The space that is left on the file system of a directory, or Infinity if it reports no size. Throws an error of node:fs. */
 export function freeBytes(directory: string): number {
-  // Blocks are counted in `frsize`, which older versions of Node.js do not report.
-  const { bavail, bsize, frsize }: { bavail: number; bsize: number; frsize?: number } = statfsSync(directory);
-  return bavail * (frsize ?? bsize);
+  return toSpace(statfsSync(directory))?.freeBytes ?? Infinity;
 }
 
 /** Converts an error of node:fs. */

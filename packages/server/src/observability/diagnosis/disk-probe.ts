@@ -1,9 +1,9 @@
 import { statfs } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
+import { toSpace } from '@quorate/kv';
 import type { diagnostics } from '@quorate/protocol';
 import { messageOf } from '@quorate/protocol/realms';
 import { type FileSystem, StorageError, toStorageError } from '@quorate/storage';
-import { toSpace } from '../../platform/disk-space.ts';
 
 const probeName = 'flush-probe.tmp';
 const probeCount = 10;
@@ -20,9 +20,9 @@ export function unexaminedDisk(dataDirectory: string, problem: string): diagnost
 export async function probeDisk(fileSystem: FileSystem, directory: string): Promise<diagnostics.Disk> {
   const disk = unexaminedDisk(directory, '');
   try {
-    const { freeBytes, sizeBytes } = toSpace(await statfs(directory));
-    disk.freeBytes = freeBytes;
-    disk.totalBytes = sizeBytes;
+    const space = toSpace(await statfs(directory));
+    disk.freeBytes = space?.freeBytes ?? 0;
+    disk.totalBytes = space?.sizeBytes ?? 0;
     disk.flushUs = await flushSomeTimes(fileSystem, `${directory}/${probeName}`);
   } catch (error) {
     disk.problem = messageOf(error);

@@ -6,12 +6,11 @@ import {
   type MethodCount,
   runningOf,
 } from '@quorate/api';
-import type { Store } from '@quorate/kv';
+import type { Space, Store } from '@quorate/kv';
 import { formatMemberId, isVoter } from '@quorate/raft';
 import type { Replica } from '@quorate/replica';
 import type { PeerConnection } from '../../network/peer/tcp-peer-transport.ts';
 import type { Expiry } from '../../network/tls/credentials.ts';
-import type { Space } from '../../platform/disk-space.ts';
 import { backupMetrics } from './backup-metrics.ts';
 import { callMetrics } from './call-metrics.ts';
 import type { Sample, SampledMetric } from './metric.ts';

@@ -1,7 +1,6 @@
-import type { Store } from '@quorate/kv';
+import type { Space, Store } from '@quorate/kv';
 import type { MemberState, Settings } from '@quorate/protocol';
 import type { Replica, ReportSource } from '@quorate/replica';
-import type { Space } from '../../platform/disk-space.ts';
 import type { Expiry } from '../../network/tls/credentials.ts';
 import type { BackupWatch } from './backup-watch.ts';
 import type { MetricsHistory } from './metrics-history.ts';
