@@ -192,7 +192,36 @@ for (const [version, Keyv] of [
     store.on();
     assert.equal(await keyv.set('ada', 1), true);
   });
+
+  test(`Keyv ${version}: the only Keyv changes its namespace after a listener, and a second is still refused`, async () => {
+    const store = new QuorateKeyv({ client, prefix: `renamed-${version}/` });
+    const keyv = new Keyv({ store });
+    for (const namespace of ['a', 'b']) {
+      store.on();
+      keyv.namespace = namespace;
+      assert.equal(await keyv.get('ada'), undefined);
+      await keyv.set('ada', namespace);
+      store.on();
+      assert.throws(() => new Keyv({ store, namespace: 'other' }), mixing);
+      assert.equal(await keyv.get('ada'), namespace);
+    }
+  });
 }
+
+test('a second Keyv 5 is refused even if it does not listen, as early releases with emitErrors: false', () => {
+  const store = Object.assign(new QuorateKeyv({ client }), { on: undefined }) as QuorateKeyv;
+  const first = new Keyv5({ store, namespace: 'a' });
+  assert.throws(() => new Keyv5({ store, namespace: 'b' }), mixing);
+  assert.equal(first.store.namespace, 'a');
+});
+
+test('a Keyv 5 cannot rename the store of a Keyv 6 without a namespace', async () => {
+  const store = new QuorateKeyv({ client, prefix: 'older/' });
+  const first = new Keyv6({ store });
+  await first.set('ada', 1);
+  assert.throws(() => new Keyv5({ store }), mixing);
+  assert.equal(await first.get('ada'), 1);
+});
 
 test('a Keyv 6 without a namespace gets no entry of the one that had the store first', async () => {
   const store = new QuorateKeyv({ client, prefix: 'unnamed/' });

@@ -27,8 +27,6 @@ type Entry = {
  * is configured otherwise.
  */
 export class QuorateKeyv {
-  /** Keyv 5 offers `iterator()` only for the databases that it knows, and this one has the API of etcd. */
-  readonly opts = { dialect: 'etcd', url: '' };
   readonly #options: AdapterOptions;
   #namespace: string | undefined;
   #opened: KeySpace | Keyv6Space;
@@ -51,8 +49,7 @@ export class QuorateKeyv {
     this.#users.askCapabilities(this.#ownNamespace === undefined);
     if (this.#ownNamespace !== undefined) return undefined;
     this.#ownNamespace = this.#namespace ?? '';
-    this.#namespace = undefined;
-    this.#opened = this.#open();
+    this.#use(undefined);
     Object.assign(this, {
       has: async (key: string) => (await this.get(key)) !== undefined,
       hasMany: async (keys: readonly string[]) =>
@@ -61,14 +58,20 @@ export class QuorateKeyv {
     return undefined;
   }
 
+  /** Keyv 5 offers `iterator()` only for the databases that it knows, and this one has the API of etcd. */
+  get opts(): { dialect: string; url: string } {
+    this.#users.askOptions();
+    return { dialect: 'etcd', url: '' };
+  }
+
   get namespace(): string | undefined {
     return this.#namespace;
   }
 
   set namespace(namespace: string | undefined) {
-    this.#users.name(this.#namespace ?? '', namespace ?? '');
-    this.#namespace = namespace;
-    this.#opened = this.#open();
+    const current = this.#namespace;
+    this.#users.name({ current: current ?? '', wanted: namespace ?? '', undo: () => this.#use(current) });
+    this.#use(namespace);
   }
 
   /** Part of Keyv's interface. This store has no events: calls reject with a `QuorateError`. */
@@ -122,6 +125,11 @@ export class QuorateKeyv {
   get #space(): KeySpace | Keyv6Space {
     this.#users.checkCall(this.#namespace ?? '');
     return this.#opened;
+  }
+
+  #use(namespace: string | undefined): void {
+    this.#namespace = namespace;
+    this.#opened = this.#open();
   }
 
   #open(): KeySpace | Keyv6Space {
