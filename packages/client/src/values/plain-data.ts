@@ -23,6 +23,13 @@ export function stringify(value: unknown, check?: FieldCheck): string {
   return text;
 }
 
+/** The JSON of `value`, without the `undefined` items at the end of each array, for which JSON would have `null`. */
+export function stringifyTrimmed(value: unknown): string {
+  return JSON.stringify(value, (_name, json: unknown) =>
+    Array.isArray(json) ? json.slice(0, json.findLastIndex((item) => item !== undefined) + 1) : json,
+  );
+}
+
 /** Refuses a field that is not plain data, because its JSON may lack a part of its state. */
 export function refuseUnlessPlain(name: string, field: unknown, json: unknown): void {
   if (typeof field === 'function' || typeof field === 'symbol') throw refusal(name, `a ${typeof field}`);
