@@ -12,5 +12,6 @@ export { createLogger } from './observability/logging/create-logger.ts';
 export type { RunningServer } from './lifecycle/running-server.ts';
 export { type StartOptions, startServer } from './server.ts';
 export { describeBump, forceNewCluster, type LostQuorum } from './lifecycle/recovery/force-new-cluster.ts';
+export { memoryLimitBytes } from './platform/memory-limit.ts';
 export { ServerError } from './server-error.ts';
 export type { Logger } from '@quorate/replica';

@@ -2,6 +2,7 @@ import { adviceOf } from '@quorate/text';
 import {
   createLogger,
   etcdVersion,
+  memoryLimitBytes,
   type RunningServer,
   ServerError,
   type StartOptions,
@@ -104,7 +105,7 @@ async function serve(flags: readonly string[], given: ServeOptions, cli: Invocat
   tuneHeapForRequests();
   optimizeEarly();
   const { context } = cli;
-  limitYoungGeneration([...process.execArgv, context.environment['NODE_OPTIONS'] ?? '']);
+  limitYoungGeneration([...process.execArgv, context.environment['NODE_OPTIONS'] ?? ''], memoryLimitBytes());
   const isSupervised = given['supervised'] === true;
   const { configuration, warnings } = readConfiguration(flags, context);
   const statefulSet = statefulSetOf(given['statefulSet'], configuration, context);
@@ -240,8 +241,9 @@ async function runMember(
         })
       : error;
   }
-  letHeapGrow();
-  keepCodeThroughPauses();
+  const memoryBytes = memoryLimitBytes();
+  letHeapGrow(memoryBytes);
+  keepCodeThroughPauses(memoryBytes);
   collectStartGarbage();
   report?.({ kind: 'up' });
   reportStart();

@@ -34,17 +34,19 @@ function programWith(code) {
 
 test('V8 knows every flag', () => {
   // It only prints a line about one that it does not know.
-  const flags = programWith('tuning.optimizeEarly(); tuning.letHeapGrow(); tuning.keepCodeThroughPauses();');
+  const flags = programWith(
+    'tuning.optimizeEarly(); tuning.letHeapGrow(0); tuning.keepCodeThroughPauses(Infinity);',
+  );
   const { status, stderr } = spawnSync(process.execPath, flags, { encoding: 'utf8' });
   assert.deepEqual({ status, stderr }, { status: 0, stderr: '' });
 });
 
 /** Resolves to the delay that V8 announces before it shrinks a heap with this limit. Its own delay is set to 1 ms. */
-async function shrinkDelayMs(heapMiB) {
+async function shrinkDelayMs(heapMiB, memoryMiB = 4096) {
   // The import or the first collection starts V8's timer. The second collection sets a new deadline, which the timer prints.
   const program = programWith(`
     tuning.collectStartGarbage();
-    tuning.keepCodeThroughPauses();
+    tuning.keepCodeThroughPauses(${memoryMiB * 1024 * 1024});
     tuning.collectStartGarbage();
     console.log('tuned');
     process.stdin.resume();`);
@@ -69,4 +71,10 @@ const skip = process.platform === 'win32' && 'V8 does not flush its trace there'
 test('V8 postpones the shrinking of a quiet heap, unless memory is short', { skip }, async () => {
   const [roomy, short] = await Promise.all([shrinkDelayMs(2048), shrinkDelayMs(256)]);
   assert.deepEqual({ roomy: roomy > 30_000, short: short > 1 }, { roomy: true, short: false });
+});
+
+test('memory is short below a small limit of the process, however large the heap may grow', {
+  skip,
+}, async () => {
+  assert.equal((await shrinkDelayMs(2048, 384)) > 1, false);
 });

@@ -1,5 +1,5 @@
 // These settings change the whole process. Only commands make them, because a member inside another program does not
-// own its process.
+// own its process. `memoryBytes` is the most memory that the process can get.
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { collectPassedDataWith } from '@quorate/storage';
@@ -45,10 +45,10 @@ export function optimizeEarly(): void {
  * unless memory is short.
  * Call this after the member has started, so that the garbage of the start goes early.
  */
-export function letHeapGrow(): void {
-  setFlagsFromString(`--heap-growing-percent=${isRoomy() ? 100 : 25}`);
+export function letHeapGrow(memoryBytes: number): void {
+  setFlagsFromString(`--heap-growing-percent=${isRoomy(memoryBytes) ? 100 : 25}`);
   // On a busy machine, the thread that frees buffers falls behind the one that makes them.
-  if (!isRoomy()) setFlagsFromString('--no-concurrent-array-buffer-sweeping');
+  if (!isRoomy(memoryBytes)) setFlagsFromString('--no-concurrent-array-buffer-sweeping');
 }
 
 /**
@@ -57,10 +57,10 @@ export function letHeapGrow(): void {
  * heap, zero, for an unknown one. The context of `findCollect` makes that rate positive for a while. This function keeps
  * the 100 s, unless memory is short. Call it before `collectStartGarbage`.
  */
-export function keepCodeThroughPauses(): void {
+export function keepCodeThroughPauses(memoryBytes: number): void {
   // An older V8 prints an error about this flag.
   const hasFlag = Number.parseInt(process.versions.node, 10) >= 26;
-  if (hasFlag && isRoomy()) setFlagsFromString('--memory-reducer-delay-ms=100000');
+  if (hasFlag && isRoomy(memoryBytes)) setFlagsFromString('--memory-reducer-delay-ms=100000');
 }
 
 /** Makes one full collection, so that the first requests do not wait for one. Call this after `letHeapGrow`. */
@@ -68,8 +68,9 @@ export function collectStartGarbage(): void {
   findCollect()();
 }
 
-function isRoomy(): boolean {
-  return getHeapStatistics().heap_size_limit >= roomyHeapBytes;
+/** V8's limit alone does not tell: it overlooks parent cgroups and `ulimit`, and `--max-old-space-size` may exceed the memory. */
+function isRoomy(memoryBytes: number): boolean {
+  return Math.min(getHeapStatistics().heap_size_limit, memoryBytes / 2) >= roomyHeapBytes;
 }
 
 /** V8 shows this function only to new contexts, and only with a flag. */
