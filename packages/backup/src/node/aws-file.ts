@@ -66,12 +66,8 @@ function parseSections(text: string, source: string): Sections {
     if (line === '') continue;
     const indent = whole.search(/\S/);
     if (indent <= parent.indent) parent = { prefix: '', indent: Infinity };
-    if (line.startsWith('[') && line.endsWith(']')) {
-      section = line
-        .slice(1, -1)
-        .trim()
-        .replaceAll(/\s+/g, ' ')
-        .replace(/^profile /, '');
+    if (line.startsWith('[')) {
+      section = sectionOf(whole.trim(), `line ${index + 1} of ${source}`);
       continue;
     }
     const assignment = line.replace(/^(?:export\s+|set\s+|\$env:)/i, '');
@@ -82,7 +78,7 @@ function parseSections(text: string, source: string): Sections {
     }
     const name = variableOf(/^aws_/i.test(written) ? written : parent.prefix + written);
     const value = unquoted(rest);
-    if (name === null && value === '') parent = { prefix: `${written}_`, indent };
+    if (value === '') parent = { prefix: `${written}_`, indent };
     if (name === null) continue;
     if (value.includes('\ufffd')) throw denied(`line ${index + 1} of ${source} ${notUtf8}`);
     const settings = sections.get(section) ?? new Map<string, string>();
@@ -93,6 +89,20 @@ function parseSections(text: string, source: string): Sections {
     sections.set(section, settings.set(name, value));
   }
   return sections;
+}
+
+/**
+ * Reads a heading as botocore does: text behind the bracket does not count, the name after `profile` or `services` is
+ * quoted as in a shell, and `[DEFAULT]` holds for all profiles. A setting or a shell's `[ -f x ] && …` is no such text.
+ */
+function sectionOf(line: string, place: string): string {
+  const heading = /^\[(.*?)\](?:\s*[#;].*|[^\]=&|]*)$/s.exec(line)?.[1]?.trim() ?? '';
+  const [, type, word] = /^(profile|services)\s+(.*)/.exec(heading) ?? [];
+  const name = word?.replaceAll(/'(.*?)'|"(.*?)"|\\(.)/g, '$1$2$3') ?? heading;
+  if (name === '')
+    throw denied(`${place} begins with [ and is no heading; write [NAME] on a line of its own`);
+  if (type === 'services') return `services ${name}`;
+  return heading === 'DEFAULT' ? '' : name;
 }
 
 function variableOf(written: string): string | null {

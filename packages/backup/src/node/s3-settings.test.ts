@@ -96,6 +96,58 @@ test('keys are read as people save them', () => {
   assert.throws(() => parseKeys('aws_access_key_id = “id”', 'file', undefined), /not printable ASCII/);
 });
 
+test('a heading names the profile that botocore reads from it', () => {
+  for (const [heading, name] of [
+    ['[b]# remark', 'b'],
+    ['[b];remark', 'b'],
+    ['[b] remark', 'b'],
+    ['[b #1]', 'b #1'],
+    ['[b[1]]', 'b[1]'],
+    ['[profile\tb]#', 'b'],
+    ['[profile "b"]', 'b'],
+    ["[profile 'b  c']", 'b  c'],
+    ['[profile b\\ c]', 'b c'],
+    [`[profile 'b'"'"'s']`, "b's"],
+    // botocore would take the comment's bracket for the end of the name, and so lose the profile.
+    ['[b] # was [c]', 'b'],
+  ]) {
+    const text = `[default]\nregion = own\n${heading}\nregion = other\n`;
+    const regionOf = (wanted: string) => parseProfile(text, 'f', wanted, 'configuration').get('AWS_REGION');
+    assert.deepEqual([regionOf('default'), regionOf(name)], ['own', 'other'], heading);
+  }
+  assert.equal(parseProfile('[DEFAULT]\nregion = all\n[b]\n', 'f', 'b').get('AWS_REGION'), 'all');
+});
+
+test("another service's endpoint is not that of S3", () => {
+  const services = ['s3_control', 'sso_oidc', 's3'].map((name) => `${name} =\n  endpoint_url = ${name}\n`);
+  const profile = parseProfile(`[b]\nservices = a\n[services "a"]#\n${services.join('')}`, 'f', 'b');
+  assert.deepEqual([profile.get('AWS_ENDPOINT_URL'), profile.get('AWS_ENDPOINT_URL_S3')], [undefined, 's3']);
+});
+
+test('a line that begins with [ and is no heading is refused in every file, and is not quoted', async (context) => {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-heading-'));
+  context.after(async () => rm(directory, { recursive: true }));
+  const file = join(directory, 'aws');
+  for (const line of [
+    '[hunter2',
+    '[b # hunter2',
+    '[]',
+    '[ ]',
+    '[b] key = hunter2',
+    '[ -f hunter2 ] && . x',
+  ]) {
+    await writeFile(file, `[default]\n${line}\nendpoint_url = http://127.0.0.1:1\n`);
+    for (const options of [
+      { credentialsFile: file },
+      { environment: { ...environment, AWS_CONFIG_FILE: file } },
+      { environment: { ...environment, AWS_SHARED_CREDENTIALS_FILE: file } },
+    ]) {
+      const message = /^(?!.*hunter2)line 2 of the \w+ file .*aws begins with \[ and is no heading/;
+      await assert.rejects(urlOf('b', options), { code: 'denied', message }, line);
+    }
+  }
+});
+
 test('no setting of a credentials file is dropped silently', async (context) => {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-keys-'));
   context.after(async () => rm(directory, { recursive: true }));

@@ -97,14 +97,12 @@ async function readFiles(given: string | undefined, environment: Variables) {
   for (const other of [credentials === null ? path : undefined, environment('AWS_CONFIG_FILE')]) {
     if (other === undefined) continue;
     const source = `the AWS file ${other}`;
-    try {
-      const { text } = await readSettingsFile('AWS file', other);
-      files.push({ source, profile: parseProfile(text, source, wanted, 'configuration') });
-    } catch (error) {
+    const file = await readSettingsFile('AWS file', other).catch((error: unknown) => {
       // The variable may be set for another program.
       if (!(error instanceof BucketError)) throw error;
       warnings.push(error.message);
-    }
+    });
+    if (file) files.push({ source, profile: parseProfile(file.text, source, wanted, 'configuration') });
   }
   if (wanted !== undefined && files.length === 0) {
     warnings.push('AWS_PROFILE changes nothing without a credentials file: ~/.aws is not read');
