@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { diskErrorCode } from '@quorate/storage';
 import { BackupError } from '../format/backup-error.ts';
-import { parseBackupKey } from './backup-key.ts';
+import { type BackupKey, parseBackupKey } from './backup-key.ts';
 
 const fileMaxBytes = 16 * 1024;
 
@@ -13,7 +13,7 @@ const explanations: Readonly<Record<string, string>> = {
 };
 
 /** Reads the key of a backup from a file or a pipe. Rejects with a BackupError `key`, which quotes nothing of the content. */
-export async function readBackupKey(path: string): Promise<Uint8Array> {
+export async function readBackupKey(path: string): Promise<BackupKey> {
   const content = await buffer(createReadStream(path, { end: fileMaxBytes })).catch((cause: unknown) => {
     const code = diskErrorCode(cause);
     if (code === null) throw cause;

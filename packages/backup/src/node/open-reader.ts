@@ -3,6 +3,7 @@ import { BackupReader } from '../reader/backup-reader.ts';
 import type { ChainFilter } from '../reader/choose-span.ts';
 import type { BucketOptions } from './bucket-url.ts';
 import { openDiskScratch } from './disk-scratch.ts';
+import { checkJoinedKey } from './joined-key.ts';
 import { readBackupKey } from './key-file.ts';
 import { openBucket } from './open-bucket.ts';
 import { createSealer } from './sealer.ts';
@@ -20,8 +21,10 @@ export type BackupReaderOptions = ChainFilter & {
 /** Lists the backup at a URL. Rejects with a BackupError or a BucketError. */
 export async function openBackupReader(options: BackupReaderOptions): Promise<BackupReader> {
   const { url, keyFile, signal } = options;
-  const sealer = createSealer(keyFile === undefined ? null : await readBackupKey(keyFile));
+  const key = keyFile === undefined ? null : await readBackupKey(keyFile);
+  const sealer = createSealer(key?.bytes ?? null);
   const bucket = await openBucket(url, options.bucket);
+  if (key?.isJoined) await checkJoinedKey(key, bucket, signal);
   const source = { bucket, sealer, signal, openScratch: () => openDiskScratch(options.scratchDirectory) };
   const catalog = await readCatalog(bucket, '', signal);
   return new BackupReader({ ...source, nowMs: Date.now() }, catalog, options);

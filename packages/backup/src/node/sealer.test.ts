@@ -87,7 +87,34 @@ test('a key is the same however its file was saved', () => {
     utf16,
     Buffer.from(utf16).swap16(),
   ]) {
-    assert.deepEqual(parseBackupKey(Buffer.from(content), 'k'), key);
+    assert.deepEqual(parseBackupKey(Buffer.from(content), 'k'), { bytes: key, path: 'k', isJoined: false });
+  }
+});
+
+test('a comment of a key file may have any bytes, and a raw key is never decoded', () => {
+  for (const comment of ['# Gr\xf6\xdfe', ' # a\0b']) {
+    const content = Buffer.from(`${comment}\n${key.toString('hex')}\n${comment}`, 'latin1');
+    assert.deepEqual(parseBackupKey(content, 'k').bytes, key);
+  }
+  for (const start of ['\xff\xfe', '\xfe\xff', '\xef\xbb\xbf', '\0', '#', '\r\n']) {
+    const raw = Buffer.concat([Buffer.from(start, 'latin1'), key], 32);
+    assert.deepEqual(parseBackupKey(raw, 'k').bytes, raw);
+  }
+});
+
+test('lines are joined, and count as several keys only if more than one is a whole key', () => {
+  const long = createHash('shake256', { outputLength: 96 }).update('one').digest();
+  for (const [length, encoding, width, isJoined] of [
+    [64, 'base64', 64, false],
+    [64, 'base64', 76, false],
+    [96, 'hex', 60, false],
+    [64, 'hex', 64, true],
+    [96, 'base64', 64, true],
+    [72, 'hex', 64, true],
+  ] as const) {
+    const bytes = long.subarray(0, length);
+    const text = bytes.toString(encoding).replaceAll(new RegExp(`.{${width}}`, 'g'), '$&\n');
+    assert.deepEqual(parseBackupKey(Buffer.from(text), 'k'), { bytes, path: 'k', isJoined });
   }
 });
 
@@ -97,6 +124,9 @@ test('a weak key is refused', () => {
     ['correct horse battery staple and some more words', /password is not accepted/],
     ['correcthorsebatterystapleandsomemorewordsofit', /password is not accepted/],
     [key.toString('hex', 0, 16), /16 bytes, and needs 32/],
+    [Buffer.from('\ufeffThe Quick Brown', 'utf16le'), /password is not accepted/],
+    [Buffer.from(key.toString('hex'), 'utf16le'), /UTF-16 without a byte order mark/],
+    [`${key.toString('base64')}\n${otherKey.toString('base64')}\n`, /holds several keys; keep one/],
     ['0'.repeat(64), /not random/],
     ['0123456789abcdef'.repeat(4), /not random/],
     [Buffer.from(Array.from({ length: 32 }, (_, at) => 200 + at)).toString('hex'), /not random/],

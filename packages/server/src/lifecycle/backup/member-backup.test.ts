@@ -33,6 +33,15 @@ test('a wrong key file stops the start, and is not quoted', async () => {
   await refused(keyFile, /too large/);
 });
 
+test('two keys in one file stop the start of a new backup', async () => {
+  await writeFile(keyFile, `${randomBytes(32).toString('hex')}\n${randomBytes(32).toString('hex')}\n`);
+  const url = pathToFileURL(join(directory, 'new')).href;
+  await assert.rejects(openMemberBackup({ url, keyFile, retentionMs: 60_000, bucket: {} }, silentLogger), {
+    code: 'unusable-backup',
+    message: /holds several keys/,
+  });
+});
+
 test('a bucket that cannot be written does not stop the start, and the log has no key', async () => {
   const key = randomBytes(32).toString('hex');
   await writeFile(keyFile, key);

@@ -1,5 +1,5 @@
 import { BackupError, BucketError, chainStartMs, clusterPrefix } from '@quorate/backup';
-import { createSealer, keyIdOf, openBucket, readBackupKey } from '@quorate/backup/node';
+import { createSealer, guardJoinedKey, keyIdOf, openBucket, readBackupKey } from '@quorate/backup/node';
 import type { BackupMoment, BackupState } from '@quorate/protocol';
 import type { BackupOptions, BackupStatus, Clock, Logger } from '@quorate/replica';
 import type { StoreOwner } from '@quorate/storage/owner';
@@ -9,6 +9,8 @@ import { ServerError } from '../../server-error.ts';
 import { BackupSizeMeter } from './backup-size-meter.ts';
 
 export { loadBucketCode } from '@quorate/backup/node';
+
+const keyCheckTimeoutMs = 5_000;
 
 /** The continuous backup of a member. */
 export type MemberBackup = {
@@ -22,8 +24,8 @@ export type MemberBackup = {
 };
 
 /**
- * Reads the key and the credentials. Does not contact the bucket, because a bucket that is down must not keep a member
- * from starting. Rejects with a ServerError, `unusable-backup`.
+ * Reads the key and the credentials. Contacts the bucket only for `guardJoinedKey`, because a bucket that is down must not
+ * keep a member from starting. Rejects with a ServerError, `unusable-backup`.
  */
 export async function openMemberBackup(
   configured: ContinuousBackup,
@@ -69,7 +71,9 @@ export async function openForReading(
 async function openParts({ url, keyFile, bucket }: ContinuousBackup, owner: StoreOwner | null) {
   try {
     const key = keyFile === null ? null : await readBackupKey(keyFile);
-    return { key, bucket: await openBucket(url, { ...bucket, environment: process.env }, owner) };
+    let opened = await openBucket(url, { ...bucket, environment: process.env }, owner);
+    if (key?.isJoined) opened = await guardJoinedKey(key, opened, AbortSignal.timeout(keyCheckTimeoutMs));
+    return { key: key?.bytes ?? null, bucket: opened };
   } catch (error) {
     if (!(error instanceof BucketError) && !(error instanceof BackupError)) throw error;
     throw new ServerError('unusable-backup', `the continuous backup cannot start: ${error.message}`, error);
