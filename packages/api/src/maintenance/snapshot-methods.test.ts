@@ -129,10 +129,13 @@ test('a connection gets one snapshot at a time, and an address four', async () =
   const context = snapshots.context();
   const first = snapshots.begin(context);
   await first.next();
-  await assert.rejects(snapshots.begin(context).next(), /too many requests/);
+  await assert.rejects(snapshots.begin(context).next(), {
+    status: 'resource-exhausted',
+    message: /1 over one connection/,
+  });
   const others = [1, 2, 3].map(() => snapshots.begin());
   for (const other of others) await other.next();
-  await assert.rejects(snapshots.begin().next(), /too many requests/);
+  await assert.rejects(snapshots.begin().next(), /too many backups .* at most 8, up to 4 to one address/);
   await rest(snapshots.begin(snapshots.context('10.0.0.2')));
   await first.return?.();
   await rest(snapshots.begin());

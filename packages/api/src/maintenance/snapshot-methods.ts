@@ -6,7 +6,6 @@ import { readAhead, type ScratchDirectory } from './read-ahead.ts';
 import { serverStream, type MemberParts, type Method } from '../method.ts';
 import { administers, rootWithoutLeader } from '../rules.ts';
 import { ApiError } from '../errors/api-error.ts';
-import { replicaFailure } from '../errors/error-table.ts';
 import { FairPool } from '../calls/fair-pool.ts';
 import { etcdVersion } from '../etcd-version.ts';
 import { headerAt, type Member } from '../member.ts';
@@ -17,6 +16,7 @@ import type { StreamContext } from '../calls/stream-context.ts';
  * from freeing space.
  */
 const snapshotsMax = 8;
+const tooManySnapshots = `quorate: too many backups at a time: a member sends at most ${snapshotsMax}, up to ${snapshotsMax / 2} to one address, and 1 over one connection`;
 /**
  * The longest time in milliseconds that a client may stall the stream, because an open snapshot keeps the engine from
  * freeing space. Each byte that the client reads earns some time back, so the client must read 64 KiB a second on
@@ -66,7 +66,8 @@ export const snapshotMethods: readonly Method<SnapshotParts>[] = [
     pool: 'streams',
     routes: ['/v3/maintenance/snapshot'],
     handle: async function* ({ member, snapshots, etcdDatabase, scratch }, _request, context) {
-      if (!snapshots.take(context.connection)) throw replicaFailure('overloaded');
+      if (!snapshots.take(context.connection))
+        throw new ApiError('resource-exhausted', tooManySnapshots, 'none');
       try {
         yield* streamSnapshot(member, context, isOwnClient(context) ? undefined : etcdDatabase, scratch);
       } finally {
