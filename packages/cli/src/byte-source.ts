@@ -1,46 +1,51 @@
-import { readFile, stat } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { Bytes } from '@quorate/client';
 import { decodeTextFile } from '@quorate/text';
-import { CliError, usageError } from './cli-error.ts';
-import type { Context, Input } from './context.ts';
+import { usageError } from './cli-error.ts';
+import type { Context } from './context.ts';
 import { fileError } from './file-error.ts';
 
-/** The largest input that is read: more than any cluster accepts as a value. */
-const inputMaxBytes = 64 * 1024 * 1024;
-/** The largest text file. An import is checked in memory before anything is written, as in the console. */
-const textMaxBytes = 256 * 1024 ** 2;
+type Limit = { readonly maxBytes: number; readonly hint: string };
 
-/** Reads a stream to its end. */
-async function readAll(input: Input): Promise<Buffer> {
+const valueLimit: Limit = {
+  maxBytes: 16 * 1024 ** 2,
+  hint: 'No member takes such a value: --max-request-bytes is 1.5 MiB by default, and at most 16 MiB.',
+};
+/** Enough for the largest write with every byte as \xNN. */
+const textLimit: Limit = { maxBytes: 4 * valueLimit.maxBytes, hint: 'Check that it is the right input.' };
+
+export function nameOfSource(path: string): string {
+  return path === '-' ? 'standard input' : path;
+}
+
+/** Reads a file piece by piece; `-` means standard input. */
+export async function* chunksOf(path: string, context: Context): AsyncGenerator<Buffer, void> {
+  try {
+    yield* path === '-' ? context.stdin : createReadStream(resolve(context.directory, path));
+  } catch (cause) {
+    throw fileError('cannot read', nameOfSource(path), cause);
+  }
+}
+
+/** Reads a file to its end, but never beyond the limit, because a pipe or a device tells no size. */
+async function readSource(path: string, context: Context, { maxBytes, hint }: Limit): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let size = 0;
-  for await (const chunk of input as AsyncIterable<Buffer | string>) {
-    const bytes = Buffer.from(chunk as Buffer);
-    size += bytes.length;
-    if (size > inputMaxBytes) throw new CliError(`the input is larger than ${inputMaxBytes} bytes`);
-    chunks.push(bytes);
+  for await (const chunk of chunksOf(path, context)) {
+    size += chunk.length;
+    if (size > maxBytes)
+      throw usageError(`${nameOfSource(path)} is larger than ${maxBytes / 1024 ** 2} MiB`, hint);
+    chunks.push(chunk);
   }
   return Buffer.concat(chunks);
 }
 
-/** Reads a file to its end; `-` means standard input. */
-async function readSource(path: string, context: Context): Promise<Buffer> {
-  if (path === '-') return readAll(context.stdin);
-  try {
-    return await readFile(resolve(context.directory, path));
-  } catch (cause) {
-    throw fileError('cannot read', path, cause);
-  }
-}
-
-/** Reads a text file to its end; `-` means standard input. Rejects with a usage error if the file is not text. */
+/** Reads a text file to its end; `-` means standard input. Rejects with a usage error if the file is not text, or too large. */
 export async function readText(path: string, context: Context, hint?: string): Promise<string> {
-  const name = path === '-' ? 'standard input' : path;
-  const bytes = await readSource(path, context);
-  if (bytes.length > textMaxBytes)
-    throw usageError(`${name} is larger than 256 MiB`, 'Split it between lines.');
-  return decodeTextFile(bytes, { refuse: (problem) => usageError(`${name} ${problem}`, hint) });
+  const bytes = await readSource(path, context, textLimit);
+  return decodeTextFile(bytes, { refuse: (problem) => usageError(`${nameOfSource(path)} ${problem}`, hint) });
 }
 
 /**
@@ -64,7 +69,7 @@ export async function readValue(
   if ((file ?? argument) === undefined && context.stdin.isTTY === true) {
     throw usageError('no value given', 'Give it as an argument, with --file FILE, or through a pipe.');
   }
-  const value = await readSource(source, context);
+  const value = await readSource(source, context, valueLimit);
   if (value.length === 0 && (source === '-' || (await stat(resolve(context.directory, source))).isFIFO())) {
     const name = source === '-' ? 'standard input' : `the pipe ${source}`;
     throw usageError(`no value given: ${name} is empty`, 'To store an empty value, give "" as the argument.');

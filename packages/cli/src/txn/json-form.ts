@@ -13,7 +13,7 @@ import {
 import { messageOf, usageError } from '../cli-error.ts';
 import { withoutEmptyBounds } from '../empty-bounds.ts';
 import { parseLeaseId } from '../format/lease-id.ts';
-import { numberProperties, type TransactionPlan } from './transaction-plan.ts';
+import { limitList, numberProperties, type TransactionPlan } from './transaction-plan.ts';
 
 /**
  * Parses a transaction in JSON, the form for programs:
@@ -40,19 +40,24 @@ export function parseTransactionJson(text: string): TransactionPlan {
   }
 }
 
+/** As in a member. */
+const depthMax = 128;
+
 type Fields = Readonly<Record<string, unknown>>;
 
-function toPlan(value: unknown, path: string): TransactionPlan {
+function toPlan(value: unknown, path: string, depth = 1): TransactionPlan {
+  if (depth > depthMax) throw usageError(`transactions are nested more than ${depthMax} deep`);
   const fields = toFields(value, path, ['if', 'then', 'else']);
   const list = <Item>(name: string, convert: (item: unknown, path: string) => Item): readonly Item[] => {
     const items = fields[name] ?? [];
     if (!Array.isArray(items)) throw usageError(`${name} must be a list`);
+    limitList(name, items.length);
     return items.map((item, index) => convert(item, `${name}[${index}]`));
   };
   return {
     conditions: list('if', toCondition),
-    success: list('then', toOperation),
-    failure: list('else', toOperation),
+    success: list('then', (item, at) => toOperation(item, at, depth)),
+    failure: list('else', (item, at) => toOperation(item, at, depth)),
   };
 }
 
@@ -77,7 +82,7 @@ function toCondition(value: unknown, path: string): Comparison {
   throw usageError(`${path}.compare must be value, version, create, mod or lease`);
 }
 
-function toOperation(value: unknown, path: string): Operation {
+function toOperation(value: unknown, path: string, depth: number): Operation {
   const fields = toFields(value, path, ['put', 'get', 'delete', 'txn', 'incr']);
   const [name, ...others] = Object.keys(fields);
   if (name === undefined || others.length > 0)
@@ -100,7 +105,7 @@ function toOperation(value: unknown, path: string): Operation {
     case 'delete':
       return operation.deleteRange(toDeletedRange(fields['delete'], inner));
     default:
-      return operation.transaction(toPlan(fields['txn'], inner));
+      return operation.transaction(toPlan(fields['txn'], inner, depth + 1));
   }
 }
 

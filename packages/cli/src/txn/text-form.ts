@@ -13,7 +13,7 @@ import { CliError, usageError } from '../cli-error.ts';
 import { withoutEmptyBounds } from '../empty-bounds.ts';
 import { parseLeaseId } from '../format/lease-id.ts';
 import { splitWords, type Word } from '../text/words.ts';
-import { numberProperties, type TransactionPlan } from './transaction-plan.ts';
+import { limitList, numberProperties, type TransactionPlan } from './transaction-plan.ts';
 
 /** The sections of a transaction, in their order. */
 const sections = ['if', 'then', 'else'] as const;
@@ -47,6 +47,8 @@ export function parseTransactionText(text: string): TransactionPlan {
       if (heading !== null) section = heading;
       else if (section === 'if') plan.conditions.push(parseCondition(words));
       else (section === 'then' ? plan.success : plan.failure).push(parseOperation(words));
+      // Only the present section has grown.
+      limitList(section, Math.max(plan.conditions.length, plan.success.length, plan.failure.length));
     });
   }
   return plan;

@@ -130,3 +130,23 @@ test('an error in the JSON form names the field', () => {
     assert.throws(() => parseTransactionJson(text), { exitCode: 2, message }, text);
   }
 });
+
+test('a list may be as long as the largest --max-txn-ops, and no longer', () => {
+  const forms = [
+    (length: number) => parseTransactionText(`else\n${'get a\n'.repeat(length)}`),
+    (length: number) =>
+      parseTransactionJson(JSON.stringify({ else: Array.from({ length }, () => ({ get: { key: 'a' } })) })),
+  ];
+  for (const parse of forms) {
+    assert.equal(parse(10_000).failure.length, 10_000);
+    assert.throws(() => parse(10_001), { message: /"else" has more than 10000/, hint: /--max-txn-ops/ });
+  }
+});
+
+test('transactions may be nested as deeply as a member allows, and no deeper', () => {
+  const nested = (depth: number): string =>
+    `${'{"then":[{"txn":'.repeat(depth - 1)}{}${'}]}'.repeat(depth - 1)}`;
+  parseTransactionJson(nested(128));
+  for (const depth of [129, 20_000])
+    assert.throws(() => parseTransactionJson(nested(depth)), /nested more than 128 deep/);
+});
