@@ -1,5 +1,6 @@
 import { Command } from 'commander';
-import { CliError } from '../cli-error.ts';
+import { chunksOf } from '../byte-source.ts';
+import { CliError, usageError } from '../cli-error.ts';
 import { type ConnectionOptions, endpointsOf, withConnection } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-code.ts';
@@ -14,6 +15,7 @@ import { ShellClients } from '../shell/shell-clients.ts';
 import { toByteString } from '../text/byte-string.ts';
 import { refuseLostBytes } from '../text/lost-bytes.ts';
 import { LineReader } from '../text/line-reader.ts';
+import { linesOf } from '../text/text-stream.ts';
 import { splitUnfinished, splitWords } from '../text/words.ts';
 import { clientCommands, loadCommands } from './client-commands.ts';
 
@@ -41,8 +43,6 @@ async function runShell(options: ConnectionOptions, context: Context): Promise<n
   await using clients = new ShellClients(options, context.environment);
   // Ask for the password before the reader of lines takes the terminal.
   await clients.use({}, context, async () => undefined);
-  const isTerminal = context.stdin.isTTY === true;
-  const history = isTerminal ? await History.load(historyFile(context)) : null;
   const addCommands = await loadCommands(clientCommands);
   const program = (inner: Context): Command => {
     const shell = prepare(new Command('quorate'), inner).usage('COMMAND');
@@ -50,12 +50,14 @@ async function runShell(options: ConnectionOptions, context: Context): Promise<n
     shell.command('exit').summary('leave the shell').alias('quit');
     return shell;
   };
+  if (context.stdin.isTTY !== true) return await runScript(program, context);
+  const history = await History.load(historyFile(context));
   const completions = program(context);
   const keys = new KeyCompletion(clients, context);
   const reader: LineReader = new LineReader({
     input: context.stdin,
     output: context.stdout,
-    history: history?.newestFirst ?? [],
+    history: history.newestFirst,
     complete: (line) => {
       const words = splitUnfinished(line);
       const last = words?.at(-1);
@@ -66,52 +68,57 @@ async function runShell(options: ConnectionOptions, context: Context): Promise<n
       return [[...found], line.slice(last.start)];
     },
   });
-  if (isTerminal) {
-    const endpoints = endpointsOf(options, context);
-    context.stdout.write(
-      `Commands go to ${endpoints}. Type "help" for a list of commands, or "exit" to leave.\n`,
-    );
-  }
+  const endpoints = endpointsOf(options, context);
+  context.stdout.write(
+    `Commands go to ${endpoints}. Type "help" for a list of commands, or "exit" to leave.\n`,
+  );
   try {
     return await loop(reader, program, history, context);
   } finally {
     reader.close();
-    const problem = await history?.save();
+    const problem = await history.save();
     if (typeof problem === 'string') context.stderr.write(`quorate: cannot save the history: ${problem}\n`);
   }
+}
+
+async function runScript(program: (context: Context) => Command, context: Context): Promise<number> {
+  const refuse = (problem: string): CliError => usageError(`the script ${problem}`);
+  let scriptLine = 0;
+  // `runLine` refuses the line that has invalid bytes.
+  for await (const line of linesOf(chunksOf('-', context), { refuse, allowsInvalidBytes: true })) {
+    scriptLine += 1;
+    const inner: Context = { ...context, signal: new AbortController().signal, scriptLine };
+    const result = await runLine(line, program(inner), inner);
+    if (result === 'exit') break;
+    if (result !== 0) return result;
+  }
+  return exitCodes.ok.code;
 }
 
 async function loop(
   reader: LineReader,
   program: (context: Context) => Command,
-  history: History | null,
+  history: History,
   context: Context,
 ): Promise<number> {
   const prompt = styled(context.stdout, 'bold', 'quorate> ');
   let running: AbortController | null = null;
-  if (history !== null) {
-    reader.onInterrupt(() => {
-      if (running === null) reader.discardLine();
-      else running.abort();
-    });
-  }
-  for (let number = 1; ; number += 1) {
+  reader.onInterrupt(() => {
+    if (running === null) reader.discardLine();
+    else running.abort();
+  });
+  for (;;) {
     const line = await reader.ask(prompt);
     if (line === null) {
-      if (history !== null) context.stdout.write('\n');
+      context.stdout.write('\n');
       return exitCodes.ok.code;
     }
-    history?.add(line);
+    history.add(line);
     running = new AbortController();
-    const inner: Context = {
-      ...context,
-      signal: running.signal,
-      ...(history === null ? { scriptLine: number } : { ask: (question: string) => reader.ask(question) }),
-    };
+    const inner: Context = { ...context, signal: running.signal, ask: (question) => reader.ask(question) };
     const result = await runLine(line, program(inner), inner);
     running = null;
     if (result === 'exit') return exitCodes.ok.code;
-    if (result !== 0 && history === null) return result;
   }
 }
 

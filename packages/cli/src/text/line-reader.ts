@@ -1,10 +1,9 @@
 import { createInterface, type Interface } from 'node:readline';
 import type { Input, Output } from '../context.ts';
-import { TextStream } from './text-stream.ts';
 
 export type LineReaderOptions = {
   readonly input: Input;
-  /** Receives the prompts if the input is a terminal. */
+  /** Receives the prompts. */
   readonly output: Output;
   /** Lines that were typed earlier, newest first. */
   readonly history?: readonly string[];
@@ -12,22 +11,18 @@ export type LineReaderOptions = {
   readonly complete?: (line: string) => [string[], string];
 };
 
-/** Reads lines on request, from a terminal or from a pipe. */
+/** Reads lines from a terminal, on request. */
 export class LineReader {
   readonly #interface: Interface;
-  readonly #isTerminal: boolean;
   readonly #lines: string[] = [];
   #waiter: ((line: string | null) => void) | null = null;
   #ended = false;
 
   constructor({ input, output, history = [], complete }: LineReaderOptions) {
-    this.#isTerminal = input.isTTY === true;
-    const script = this.#isTerminal ? null : input.pipe(new TextStream());
-    if (script !== null) input.once('error', (error) => script.destroy(error));
     this.#interface = createInterface({
-      input: script ?? input,
-      ...(this.#isTerminal ? { output } : {}),
-      terminal: this.#isTerminal,
+      input,
+      output,
+      terminal: true,
       history: [...history],
       historySize: 1_000,
       removeHistoryDuplicates: true,
@@ -36,7 +31,6 @@ export class LineReader {
     });
     this.#interface.on('line', (line) => this.#take(line));
     this.#interface.on('close', () => {
-      if (script !== null) input.unpipe(script);
       this.#ended = true;
       this.#waiter?.(null);
       this.#waiter = null;
@@ -51,12 +45,8 @@ export class LineReader {
     const next = new Promise<string | null>((resolve) => {
       this.#waiter = resolve;
     });
-    if (this.#isTerminal) {
-      this.#interface.setPrompt(prompt);
-      this.#interface.prompt();
-    } else {
-      this.#interface.resume();
-    }
+    this.#interface.setPrompt(prompt);
+    this.#interface.prompt();
     return next;
   }
 
@@ -87,7 +77,5 @@ export class LineReader {
     this.#waiter = null;
     if (waiter !== null) waiter(line);
     else this.#lines.push(line);
-    // Pause a pipe until the next request, so that few lines wait in memory.
-    if (!this.#isTerminal) this.#interface.pause();
   }
 }

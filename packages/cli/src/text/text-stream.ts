@@ -1,24 +1,22 @@
-import { Transform, type TransformCallback } from 'node:stream';
-import { decoderFor } from '@quorate/text';
+import { TextFileDecoder, type TextFileOptions } from '@quorate/text';
 
-/** Turns a script into UTF-8 while it arrives. Bytes that are not text become U+FFFD. */
-export class TextStream extends Transform {
-  #decoder: ReturnType<typeof decoderFor> | null = null;
-  #start = Buffer.alloc(0);
+/** The largest write of any member has 16 MiB, and JSON takes up to six characters for a byte. */
+const lineMaxLength = 100 * 1024 ** 2;
 
-  override _transform(chunk: Buffer, _encoding: string, done: TransformCallback): void {
-    const bytes = this.#decoder === null ? Buffer.concat([this.#start, chunk]) : chunk;
-    // The byte order mark of UTF-16 has two bytes. To wait for more would block a program that waits for the answer to its line.
-    if (this.#decoder === null && bytes.length < 2) {
-      this.#start = Buffer.from(bytes);
-      done();
-      return;
-    }
-    this.#decoder ??= decoderFor(bytes);
-    done(null, this.#decoder.decode(bytes, { stream: true }));
+/** The lines of a text while it arrives, without their ends. Rejects with the error of `refuse`, also for an endless line. */
+export async function* linesOf(
+  chunks: AsyncIterable<Uint8Array>,
+  options: TextFileOptions,
+): AsyncGenerator<string, void> {
+  const decoder = new TextFileDecoder(options);
+  let unfinished = '';
+  for await (const chunk of chunks) {
+    const lines = decoder.decode(chunk, { stream: true }).split('\n');
+    lines[0] = unfinished + lines[0];
+    if (lines[0].length > lineMaxLength) throw options.refuse('has a line of more than 100 MiB');
+    unfinished = lines.pop() ?? '';
+    yield* lines;
   }
-
-  override _flush(done: TransformCallback): void {
-    done(null, this.#decoder?.decode() ?? this.#start);
-  }
+  unfinished += decoder.decode(new Uint8Array());
+  if (unfinished !== '') yield unfinished;
 }
