@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { after, test } from 'node:test';
 import type { KeyValue } from '@quorate/client';
 import { ExpiryReader } from '@quorate/text/transfer';
@@ -95,17 +96,15 @@ test('an import leaves out what has expired, ends a permanent copy, and renews n
   );
 });
 
-test('the time of a confirmation counts', async () => {
-  let dateMs = 0;
-  const keys = new KeyImport(client, {}, { dateMs: async () => dateMs });
+test('the time since the start of an import counts', async () => {
+  const datesMs = [0];
+  const keys = new KeyImport(client, {}, { dateMs: async () => datesMs.shift() ?? 2 * hour * 1000 });
   const entries = [1, 3].map((hours) => ({
     key: Buffer.from(`c/${hours}`),
     value: Buffer.alloc(0),
     expiry: { endMs: hours * hour * 1000, ttlSeconds: null, isLeased: false },
   }));
-  await keys.plan(entries, false);
-  dateMs = 2 * hour * 1000;
-  await keys.write();
+  await keys.run(Readable.from(entries), { keys: 2, valueMaxBytes: 0, hasExpiry: true }, false);
   assert.deepEqual([keys.counts.created, keys.counts.expired, await client.get('c/1')], [1, 1, null]);
   assert.equal((await client.leaseStatus((await client.get('c/3'))!.lease))?.ttlSeconds, hour);
 });
@@ -119,12 +118,32 @@ test('an import that fails counts the transactions that were in flight, and star
     value: Buffer.alloc(0),
     expiry: null,
   }));
-  await keys.plan(entries, false);
-  await assert.rejects(keys.write(), { code: 'quota-exceeded' });
+  const summary = { keys: entries.length, valueMaxBytes: 0, hasExpiry: false };
+  await assert.rejects(keys.run(Readable.from(entries), summary, false), { code: 'quota-exceeded' });
   const { items } = await client.rangePage({ prefix: 'halfway/' }, { limit: entries.length });
   assert.equal(keys.written, items.length);
   assert.ok(items.length > 0 && items.length < entries.length - 1);
   assert.equal(keys.change?.revision, Math.min(...items.map(({ modRevision }) => modRevision)) - 1);
+});
+
+test('an import takes a pipe of any size, and writes nothing if its last line is wrong', async () => {
+  const padding = `${' '.repeat(1024 ** 2)}\n`.repeat(65);
+  const file = lineOf('pipe/first', {}) + padding + lineOf('pipe/last', {});
+  assert.match((await quorate('import', `${file}{`)).stderr, /^quorate: line 68 is not JSON/);
+  assert.equal(await client.count({ prefix: 'pipe/' }), 0);
+  assert.equal((await quorate('import', file)).stdout, '2 keys created, 0 overwritten, 0 unchanged\n');
+});
+
+test('an import writes before it has read all entries', async () => {
+  const keys = new KeyImport(client, {}, { dateMs: async () => 0 });
+  async function* entries() {
+    for (let index = 0; index < 2_000; index += 1) {
+      assert.ok(index - keys.written < 1_000);
+      yield { key: Buffer.from(`stream/${index}`), value: Buffer.alloc(0), expiry: null };
+    }
+  }
+  await keys.run(entries(), { keys: 2_000, valueMaxBytes: 0, hasExpiry: false }, false);
+  assert.equal(keys.written, 2_000);
 });
 
 test('an export that lacks a key prints the other keys, and fails', async (context) => {

@@ -1,15 +1,22 @@
 import { QuorateError } from '@quorate/client';
 import type { Command } from 'commander';
-import { readText } from '../byte-source.ts';
+import { nameOfSource } from '../byte-source.ts';
 import { CliError, usageError } from '../cli-error.ts';
 import { ClusterClock } from '../connection/cluster-clock.ts';
 import { withConnection } from '../connection/connection.ts';
+import type { Context } from '../context.ts';
 import { exitCodeOf } from '../exit-code.ts';
+import { checkEntries } from '../export/check-entries.ts';
+import { openImportSource } from '../export/import-source.ts';
 import { KeyExport } from '../export/key-export.ts';
 import { type ImportCounts, KeyImport } from '../export/key-import.ts';
-import { parseExportedLines } from '../format/exported-lines.ts';
+import { type NumberedEntry, parseExportedLines } from '../format/exported-lines.ts';
+import { ProgressLine } from '../format/progress-line.ts';
 import { counted } from '../format/units.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
+import { letHeapGrow } from '../serve/heap-tuning.ts';
+import { limitYoungGeneration } from '../serve/young-generation.ts';
+import { linesOf } from '../text/text-stream.ts';
 import { undoHint, wantsUndoHint } from '../undo/undo-hint.ts';
 import { type KeyRangeOptions, toKeyRange, withKeyRange } from './key-range.ts';
 
@@ -27,6 +34,8 @@ A key with a TTL gets the time that is left until its "expiresAt", by the cluste
 
 A key of a granted lease gets the rest of that lease as a TTL. If the key belongs to a live granted lease now, such as a lock that is held, it stays as it is.
 
+The file may have any size. A pipe of more than 16 MiB needs room for a copy in TMPDIR.
+
 It writes in several transactions. If it is interrupted, run it again. If a full store or a quota stops it, make room first.`;
 
 type LeasedOption = { readonly includeLeased?: boolean };
@@ -43,6 +52,7 @@ export function addExport(program: Command, cli: Invocation): void {
       const isChosen = end !== undefined || options.prefix || options.fromKey || options.all;
       const implied = isChosen ? {} : { all: key === undefined, prefix: key !== undefined };
       const range = toKeyRange(key, end, { ...options, ...implied });
+      keepHeapSmall(cli.context);
       const counts = await cli.request(options, async (client, call) => {
         const keys = new KeyExport(client, call);
         for await (const lines of keys.text(range)) await cli.write(lines);
@@ -77,14 +87,27 @@ export function addImport(program: Command, cli: Invocation): void {
   withConnection(command).action(
     async (file: string | undefined, options: RequestOptions & LeasedOption & { readonly yes?: boolean }) => {
       if (file === undefined && context.stdin.isTTY === true) throw usageError('no file given');
-      const entries = parseExportedLines(await readText(file ?? '-', context));
+      keepHeapSmall(context);
+      await using source = await openImportSource(file ?? '-', context);
+      using progress = new ProgressLine(context.stderr);
+      const refuse = (problem: string): CliError => usageError(`${nameOfSource(file ?? '-')} ${problem}`);
+      async function* read(verb: string, total = Infinity): AsyncGenerator<NumberedEntry, void> {
+        for await (const entry of parseExportedLines(linesOf(source.chunks(), { refuse }))) {
+          if (context.signal?.aborted === true) throw new CliError('the import was interrupted');
+          progress.update(entry.line / total, `${verb} line ${entry.line}`);
+          yield entry;
+        }
+        progress.clear();
+      }
+      const summary = await checkEntries(() => read('checking'));
       await cli.request(options, async (client, call) => {
         const keys = new KeyImport(client, call, new ClusterClock(client, call));
-        await keys.plan(entries, options.includeLeased === true);
         const { counts } = keys;
-        await keys.write().catch((error: unknown) => {
-          throw error instanceof QuorateError ? explainStop(error, keys) : error;
-        });
+        await keys
+          .run(read('importing', summary.keys), summary, options.includeLeased === true)
+          .catch((error: unknown) => {
+            throw explainStop(error, keys, summary.keys);
+          });
         const { change } = keys;
         const { created, overwritten, unchanged, expired, leased } = counts;
         const text = `${counted(created, 'key')} created, ${overwritten} overwritten, ${unchanged} unchanged\n`;
@@ -97,13 +120,23 @@ export function addImport(program: Command, cli: Invocation): void {
   );
 }
 
-/** Says how far the import has come, and how to go on. */
-function explainStop(cause: QuorateError, { written, counts }: KeyImport): CliError {
-  const atLeast = cause.outcome === 'unknown' ? 'At least ' : '';
-  const part = `${atLeast}${written} of ${counted(counts.created + counts.overwritten, 'key')} were written.`;
+/** On a large host, V8 would let garbage grow to several times what the command holds. */
+function keepHeapSmall({ environment }: Context): void {
+  const memoryBytes = 512 * 1024 ** 2;
+  limitYoungGeneration([...process.execArgv, environment['NODE_OPTIONS'] ?? ''], memoryBytes);
+  letHeapGrow(memoryBytes);
+}
+
+/** Says how far the import has come, and how to go on. Before the first write, the error stays as it is. */
+function explainStop(cause: unknown, { written, counts }: KeyImport, fileKeys: number): unknown {
+  const isExpected = cause instanceof QuorateError || cause instanceof CliError;
+  if (!isExpected || counts.created + counts.overwritten === 0) return cause;
+  const atLeast = cause instanceof QuorateError && cause.outcome === 'unknown' ? 'At least ' : '';
+  const wanted = fileKeys - counts.unchanged - counts.expired - counts.leased;
+  const part = `${atLeast}${written} of ${counted(wanted, 'key')} were written.`;
   const hint = `${part} ${cause.hint ?? ''}`.trim();
   return new CliError(cause.message, {
-    exitCode: exitCodeOf(cause),
+    exitCode: cause instanceof CliError ? cause.exitCode : exitCodeOf(cause),
     hint: `${hint} To complete the import, run it again.`,
     cause,
   });

@@ -15,6 +15,7 @@ import {
 } from '@quorate/text/transfer';
 import type { ExportedEntry } from '../format/exported-lines.ts';
 import type { Change } from '../undo/undo-hint.ts';
+import type { FileSummary } from './check-entries.ts';
 import { leaseSourceOf } from './lease-source.ts';
 
 /** The default of `--max-txn-ops`, and well below that of `--max-request-bytes`. */
@@ -25,8 +26,8 @@ const stepMaxBytes = 256 * 1024;
  * Several requests are in flight, so that the command, the network and the members' disks work at the same time. They have
  * about 1 MiB together, or they would time out on a slow link.
  */
-function lanesFor(entries: readonly ExportedEntry[]): number {
-  return entries.some(({ value }) => value.length > stepMaxBytes) ? 1 : 4;
+function lanesFor({ valueMaxBytes }: FileSummary): number {
+  return valueMaxBytes > stepMaxBytes ? 1 : 4;
 }
 
 /**
@@ -44,7 +45,7 @@ type Put = { readonly key: Uint8Array; readonly value: Uint8Array; readonly seco
 
 /** Writes the entries of a file to a cluster, each with the time that it has left. */
 export class KeyImport {
-  /** What `plan` expects, and after `write` what has happened. */
+  /** The keys that `run` has met so far. `created` and `overwritten` include those whose write has failed. */
   readonly counts: ImportCounts = {
     created: 0,
     overwritten: 0,
@@ -56,12 +57,10 @@ export class KeyImport {
   readonly #client: QuorateClient;
   readonly #call: CallOptions;
   readonly #clock: { dateMs(): Promise<number> };
-  readonly #writes: Write[] = [];
   /** The cluster's time at the start. It is not read for a file without expiring keys. */
   #startMs: number | null = null;
   #hasTtlPuts = true;
   #written = 0;
-  #lanes = 1;
   #change: Change | null = null;
 
   constructor(client: QuorateClient, call: CallOptions, clock: { dateMs(): Promise<number> }) {
@@ -70,31 +69,48 @@ export class KeyImport {
     this.#clock = clock;
   }
 
-  /** The number of keys that `write` has written so far. */
+  /** The number of keys that `run` has written so far. */
   get written(): number {
     return this.#written;
   }
 
-  /** What `write` has changed so far, also if it has failed. Null if that is nothing. */
+  /** What `run` has changed so far, also if it has failed. Null if that is nothing. */
   get change(): Change | null {
     return this.#change;
   }
 
-  /** Compares the entries with the cluster's keys. With `includesLeased`, other values of live granted leases are overwritten. */
-  async plan(entries: readonly ExportedEntry[], includesLeased: boolean): Promise<void> {
-    if (entries.some(({ expiry }) => expiry !== null)) this.#startMs = await this.#clock.dateMs();
-    const living = entries.filter((entry) => this.#secondsOf(entry, 0) !== 0);
-    this.counts.expired = entries.length - living.length;
-    this.#lanes = lanesFor(living);
-    const share = Math.max(stepMaxKeys, Math.ceil(living.length / this.#lanes));
-    const parts = Array.from({ length: Math.ceil(living.length / share) }, (_, lane) =>
-      this.#readExisting(living.slice(lane * share, (lane + 1) * share)),
+  /**
+   * Compares and writes the entries, a transaction at a time. With `includesLeased`, other values of live granted leases
+   * are overwritten. After a failure, it waits for the transactions in flight, so that `written` and `change` include them.
+   */
+  async run(
+    entries: AsyncIterable<ExportedEntry>,
+    summary: FileSummary,
+    includesLeased: boolean,
+  ): Promise<void> {
+    if (summary.hasExpiry) this.#startMs = await this.#clock.dateMs();
+    const steps = stepsOf(entries);
+    // A loop that throws closes the shared generator, which ends the other loops.
+    const writeSteps = async (): Promise<void> => {
+      for await (const step of steps) await this.#writeStep(await this.#plan(step, includesLeased));
+    };
+    const results = await Promise.allSettled(Array.from({ length: lanesFor(summary) }, writeSteps));
+    const errors = results.flatMap((result): unknown[] =>
+      result.status === 'rejected' ? [result.reason] : [],
     );
-    const existing = (await Promise.all(parts)).flat();
+    if (errors.length > 0) throw errors.find(mayHaveWritten) ?? errors[0];
+  }
+
+  /** Compares the entries with the cluster's keys. */
+  async #plan(entries: readonly ExportedEntry[], includesLeased: boolean): Promise<readonly Write[]> {
+    const living = entries.filter((entry) => this.#secondsOf(entry, 0) !== 0);
+    this.counts.expired += entries.length - living.length;
+    const existing = await this.#readExisting(living);
     const leases = await readWallClockLeases(
       leaseSourceOf(this.#client, this.#call, this.#clock),
       leasesToCompare(existing.filter((each) => each !== null)),
     );
+    const writes: Write[] = [];
     for (const [index, entry] of living.entries()) {
       const present = existing[index] ?? null;
       const comparison = present === null ? null : compareExisting(present, leases, this.#startMs ?? 0);
@@ -106,26 +122,10 @@ export class KeyImport {
       else {
         const outcome = present === null ? 'created' : 'overwritten';
         this.counts[outcome] += 1;
-        this.#writes.push({ entry, outcome });
+        writes.push({ entry, outcome });
       }
     }
-  }
-
-  /**
-   * Writes what was planned, in several transactions. The time since the plan counts. After a failure, it waits for the
-   * transactions in flight, so that `written` and `change` include them.
-   */
-  async write(): Promise<void> {
-    const steps = stepsOf(this.#writes);
-    // A loop that throws closes the shared generator, which ends the other loops.
-    const writeSteps = async (): Promise<void> => {
-      for (const step of steps) await this.#writeStep(step);
-    };
-    const results = await Promise.allSettled(Array.from({ length: this.#lanes }, writeSteps));
-    const errors = results.flatMap((result): unknown[] =>
-      result.status === 'rejected' ? [result.reason] : [],
-    );
-    if (errors.length > 0) throw errors.find(mayHaveWritten) ?? errors[0];
+    return writes;
   }
 
   async #readExisting(entries: readonly ExportedEntry[]): Promise<(ExistingKey | null)[]> {
@@ -219,16 +219,18 @@ function lacksTtlPuts(error: unknown): boolean {
   return error instanceof QuorateError && error.code === 'unimplemented';
 }
 
-function* stepsOf(writes: readonly Write[]): Generator<readonly Write[], void> {
-  let step: Write[] = [];
+async function* stepsOf(
+  entries: AsyncIterable<ExportedEntry>,
+): AsyncGenerator<readonly ExportedEntry[], void> {
+  let step: ExportedEntry[] = [];
   let bytes = 0;
-  for (const write of writes) {
-    const size = write.entry.key.length + write.entry.value.length;
+  for await (const entry of entries) {
+    const size = entry.key.length + entry.value.length;
     if (step.length === stepMaxKeys || (step.length > 0 && bytes + size > stepMaxBytes)) {
       yield step;
       [step, bytes] = [[], 0];
     }
-    step.push(write);
+    step.push(entry);
     bytes += size;
   }
   if (step.length > 0) yield step;

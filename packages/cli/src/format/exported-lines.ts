@@ -1,5 +1,5 @@
 import { expiryFieldNames, type LineExpiry, parseExpiryFields, toExpiryFields } from '@quorate/text/transfer';
-import { decodeStrictly, printable } from '@quorate/text/printable';
+import { decodeStrictly } from '@quorate/text/printable';
 import { usageError } from '../cli-error.ts';
 import { toBase64 } from './entry-json.ts';
 
@@ -9,6 +9,9 @@ export type ExportedEntry = {
   readonly value: Uint8Array;
   readonly expiry: LineExpiry | null;
 };
+
+/** An entry with the number of its line, from 1. */
+export type NumberedEntry = ExportedEntry & { readonly line: number };
 
 const form = 'Each line must be like {"key":"color","value":"blue"}, as "export" writes it.';
 
@@ -21,19 +24,15 @@ export function toExportedLine(entry: ExportedEntry): string {
 }
 
 /** Throws a usage error that names the first wrong line. */
-export function parseExportedLines(text: string): readonly ExportedEntry[] {
-  const entries = new Map<string, ExportedEntry>();
-  for (const [index, line] of text.split('\n').entries()) {
-    if (line.trim() === '') continue;
-    const where = `line ${index + 1}`;
-    const entry = parseLine(line, where);
-    const name = toBase64(entry.key);
-    if (name === '') throw usageError(`${where}: the key is empty`);
-    if (entries.has(name)) throw usageError(`${where}: the key ${printable(entry.key)} is there twice`);
-    entries.set(name, entry);
+export async function* parseExportedLines(lines: AsyncIterable<string>): AsyncGenerator<NumberedEntry, void> {
+  let line = 0;
+  for await (const text of lines) {
+    line += 1;
+    if (text.trim() === '') continue;
+    const { key, value, expiry } = parseLine(text, `line ${line}`);
+    if (key.length === 0) throw usageError(`line ${line}: the key is empty`);
+    yield { key, value, expiry, line };
   }
-  if (entries.size === 0) throw usageError('the file has no keys');
-  return [...entries.values()];
 }
 
 function parseLine(line: string, where: string): ExportedEntry {
