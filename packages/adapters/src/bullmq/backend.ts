@@ -83,9 +83,10 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
     try {
       await Promise.all([this.#readsEvents && this.#fixEventsStart(), super.waitUntilReady()]);
     } catch (error) {
-      // BullMQ's `waitUntilFinished` calls this method without handling a rejection, which would crash the process. So
-      // the error is dropped for that caller, and `QueueEvents` still emits it. A program's own call must reject. Only
-      // the stack tells the two callers apart, and `Error.prepareStackTrace` can make the stack any value.
+      // Before BullMQ 6.9.10, `waitUntilFinished` calls this method without handling a rejection, which would
+      // crash the process. Later releases would end the wait, which must last through an outage. So the error is
+      // dropped for that caller, and `QueueEvents` still emits it. A program's own call must reject. Only the stack
+      // tells the two callers apart, and `Error.prepareStackTrace` can make the stack any value.
       if (!String(caller?.stack).includes('.waitUntilFinished')) throw error;
     }
   }

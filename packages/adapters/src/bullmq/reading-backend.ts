@@ -41,9 +41,9 @@ export abstract class ReadingBackend extends BaseBackend {
   }
 
   /**
-   * BullMQ's `waitUntilFinished` calls this with `withOutcome`, and does not handle a rejection, which would crash the
-   * process. So that call is retried through outages. It returns any other error as the status -1, which makes
-   * `waitUntilFinished` reject.
+   * BullMQ's `waitUntilFinished` calls this with `withOutcome`. That call is retried through outages, and returns any
+   * other error as the status -1, which makes `waitUntilFinished` reject. Before BullMQ 6.9.10, a rejection of this
+   * method would crash the process.
    */
   async isFinished(id: string, withOutcome = false): Promise<number | [number, string]> {
     if (!withOutcome) return this.#outcomeOf(id, await this.read(async (reader) => reader.status(id)))[0];
