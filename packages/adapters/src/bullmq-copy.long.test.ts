@@ -503,7 +503,7 @@ test('a copy replaces a target that has only schedulers and their jobs, unless o
   const { source, target, copy } = await setUp(t);
   await source.queue('mail').upsertJobScheduler('old', { pattern: '0 0 1 1 *' });
   await source.queue('reports').add('job', {});
-  await target.queue('reports').add('no job of a scheduler', {}, { jobId: 'repeat:own:1' });
+  await target.queue('reports').add('no job of a scheduler', {}, { jobId: 'repeat:own:1893456000000' });
   await target.queue('mail').upsertJobScheduler('new', { every: 24 * hour });
   const job = await target.worker('mail').getNextJob('token');
   const problems = await problemsOf(copy(['mail', 'reports']));

@@ -230,6 +230,58 @@ test('promoteJobs leaves a job that is delayed during the call', async (context)
   assert.deepEqual(await queue.getJobCounts('delayed', 'waiting'), { delayed: 1, waiting: 599 });
 });
 
+for (const state of ['failed', 'completed', 'delayed'] as const) {
+  test(`${state} jobs that are retried or promoted together keep their priorities`, async (context) => {
+    const { queue, fetchJob } = open(context);
+    for (const [name, priority] of Object.entries({ low: 100, plain: 0, high: 1, second: 1 })) {
+      await queue.add(name, {}, { priority, delay: state === 'delayed' ? hourMs : 0 });
+      if (state === 'failed') await (await fetchJob()).moveToFailed(new Error('declined'), 'token', false);
+      if (state === 'completed') await (await fetchJob()).moveToCompleted('', 'token', false);
+    }
+    await queue.add('earlier', {}, { priority: 1 });
+    await (state === 'delayed' ? queue.promoteJobs() : queue.retryJobs({ state }));
+    const names: string[] = [];
+    for (let job; (job = await fetchJob()) !== undefined; ) names.push(job.name);
+    assert.deepEqual(names, ['plain', 'earlier', 'high', 'second', 'low']);
+  });
+}
+
+test('drain keeps the waiting jobs of schedulers in their order, and removes the jobs around them', async (context) => {
+  const { queue } = open(context);
+  for (const id of ['sync', 'report']) {
+    await queue.add('job', {});
+    await queue.upsertJobScheduler(id, { every: hourMs });
+  }
+  await queue.add('job', {});
+  await queue.drain();
+  const names = (await queue.getWaiting()).map((job) => job.name);
+  assert.deepEqual(names, ['sync', 'report']);
+  assert.equal(await queue.count(), 2);
+});
+
+test('concurrent upserts and removals of a scheduler leave one job with it, and none without it', async (context) => {
+  const { name, queue } = open(context);
+  const [second, third] = [open(context, { name }).queue, open(context, { name }).queue];
+  const upsert = async (own: typeof queue, hours: number) =>
+    own.upsertJobScheduler('report', { every: hours * hourMs, startDate: Date.now() + hours * hourMs });
+  for (let round = 0; round < 10; round += 1) {
+    await upsert(queue, 1);
+    await Promise.all([queue.removeJobScheduler('report'), upsert(second, 2), upsert(third, 3)]);
+    const expected = (await queue.getJobSchedulers()).map(({ next }) => `repeat:report:${next}`);
+    assert.deepEqual(await queue.getRanges(['delayed', 'waiting']), expected);
+  }
+});
+
+test('a job from an older BullMQ runs, although the newest one reserves its id', async (context) => {
+  const { name, queue: older } = open(context, { bullmq: oldest as unknown as typeof newest });
+  const { queue, fetchJob } = open(context, { name });
+  await older.add('job', {}, { jobId: 'meta' });
+  await (await fetchJob()).moveToFailed(new Error('once'), 'token', false);
+  await queue.retryJobs();
+  await (await fetchJob()).moveToCompleted('', 'token', false);
+  assert.equal(await queue.getJobState('meta'), 'completed');
+});
+
 test('events are trimmed to about their length, and a reader resumes after a compaction', async (context) => {
   await using directory = await mkdtempDisposable(join(tmpdir(), 'quorate-bullmq-'));
   await using member = await openMember({ dataDir: directory.path, engine: 'memory' });

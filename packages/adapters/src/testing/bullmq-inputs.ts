@@ -107,6 +107,16 @@ const options = inputsOf('option', [
   ['delay', 300, (delay) => [add('x', { delay }), fetchJob, 300, fetchJob]],
   ['timestamp', startMs, (timestamp) => [add('x', { timestamp, delay: 20_000 })]],
   ['priority', 2, (priority) => [...ranked, add('x', { priority }), counts, fetchJob]],
+  [
+    'a priority in retryJobs',
+    2,
+    (priority) => [...failing({ priority }), ...ranked, queue('retryJobs'), counts],
+  ],
+  [
+    'a priority in promoteJobs',
+    2,
+    (priority) => [add('x', { priority, delay: 9_000 }), ...ranked, queue('promoteJobs'), counts],
+  ],
   ['a fixed backoff', 300, (delay) => retrying({ backoff: { type: 'fixed', delay } })],
   ['an exponential backoff', 300, (delay) => retrying({ backoff: { type: 'exponential', delay } })],
   ["a backoff's jitter", 1, (jitter) => retrying({ backoff: { type: 'fixed', delay: 0, jitter } })],

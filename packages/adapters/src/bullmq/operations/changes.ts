@@ -140,14 +140,15 @@ export function retryFinished(
 }
 
 /**
- * One commit of `retryJobs` or `promoteJobs`. As with Redis, these calls ignore priorities. `last` is the finish time
- * or position of the last job to take, so that a job which has run and returned meanwhile is not taken twice.
+ * One commit of `retryJobs` or `promoteJobs`. `last` is the finish time or position of the last job to take, so that a
+ * job which has run and returned meanwhile is not taken twice.
  */
 export function requeueStep(keys: QueueKeys, position: Sweep, last: number): QueueOperation<Swept> {
   const requeue = async (job: Job): Promise<void> => {
     const isFinished = job.status.state !== 'delayed';
     if (isFinished) await reportRetry(job);
-    moveToReady(job, await job.queue.readySlot(0, false), isFinished ? unfinished(job.status) : {});
+    const slot = await job.queue.readySlot(job.status.priority, false);
+    moveToReady(job, slot, isFinished ? unfinished(job.status) : {});
   };
   const choose = ({ status }: Job, entry: string): boolean | 'end' =>
     status.state === 'delayed' ? positionOfDelayed(status) <= last : numberIn(entry) <= last || 'end';
