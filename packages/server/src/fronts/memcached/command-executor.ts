@@ -24,7 +24,7 @@ import {
   touchChange,
 } from './item-change.ts';
 import type { Changed, ItemStore } from './item-store.ts';
-import { errorLine, type ItemFacts, metaLine } from './reply.ts';
+import { errorLine, isRefusedForRoom, type ItemFacts, metaLine } from './reply.ts';
 import type { Statistics } from './statistics.ts';
 
 /** A reply in pieces. A string has one character for each byte (Latin-1). */
@@ -167,8 +167,15 @@ export class CommandExecutor {
     call: IncomingCall,
   ): Promise<Changed<'stored'>> {
     const content = plainContent(data, flags);
-    const revision = await this.#items.put(key, content, expiry, call);
-    return { result: 'stored', item: { ...content, revision, lease: 0n } };
+    try {
+      const revision = await this.#items.put(key, content, expiry, call);
+      return { result: 'stored', item: { ...content, revision, lease: 0n } };
+    } catch (error) {
+      // As in memcached, the old data must not be served, because programs rarely check their writes to a cache.
+      // If the deletion fails too, its error is the reply, so that "out of memory" means that the item is gone.
+      if (isRefusedForRoom(error)) await this.#items.delete(key, call);
+      throw error;
+    }
   }
 
   #countCas(result: StorageResult): void {

@@ -39,6 +39,11 @@ export class CommandParser {
     return this.#heldBytes;
   }
 
+  /** The item that the incomplete command replaces unconditionally, or null. */
+  get replacedKey(): string | null {
+    return this.#awaiting === null ? null : keyReplacedBy(this.#awaiting.head);
+  }
+
   /** Whether the client has begun a command that is not complete. Call `next` until there are no more commands. */
   get isWithinCommand(): boolean {
     return this.#heldBytes > 0 || this.#awaiting !== null || this.#skippedBytes > 0;
@@ -122,7 +127,11 @@ export class CommandParser {
 
 function tooLarge(head: StorageHead): RefusedCommand {
   const refusal = refused('SERVER_ERROR object too large for cache', isSilent(head));
-  return head.mode === 'set' && head.cas === null ? { ...refusal, outdatedKey: head.key } : refusal;
+  return { ...refusal, outdatedKey: keyReplacedBy(head) };
+}
+
+function keyReplacedBy({ mode, cas, key }: StorageHead): string | null {
+  return mode === 'set' && cas === null ? key : null;
 }
 
 function isSilent({ reply }: StorageHead): boolean {

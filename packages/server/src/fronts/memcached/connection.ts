@@ -117,7 +117,7 @@ export class Connection implements IncomingCall {
         if (this.#parser.heldBytes > freeBytes) await this.#service.items.turn(this);
         while (await this.#runWave());
         if (socket.destroyed) break;
-        this.#reserve();
+        await this.#reserve();
         this.#watchTime();
       }
     } catch (error) {
@@ -263,12 +263,17 @@ export class Connection implements IncomingCall {
     }
   }
 
-  /** Reserves memory for a large incomplete command. Closes the connection if the pool has no room. */
-  #reserve(): void {
+  /**
+   * Reserves memory for a large incomplete command. If the pool has no room, closes the connection, and deletes the
+   * item that the command was to replace.
+   */
+  async #reserve(): Promise<void> {
     const { heldBytes } = this.#parser;
     try {
       this.#memory.resize(heldBytes > freeBytes ? heldBytes : 0);
     } catch (error) {
+      const key = this.#parser.replacedKey;
+      if (key !== null) await this.#service.items.delete(key, this);
       this.#closeWith(error);
     }
   }

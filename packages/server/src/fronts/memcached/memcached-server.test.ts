@@ -1,11 +1,18 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { SlowRequests } from '@quorate/api';
+import { Reservation, SlowRequests } from '@quorate/api';
 import { RecordingLogger } from '@quorate/api/testing';
+import { StoreError } from '@quorate/kv';
 import { ReplicaError } from '@quorate/replica';
 import { ManualClock } from '@quorate/replica/testing';
-import { auth as authMessages, AuthUserAddRequest, PutRequest, RangeRequest } from '@quorate/protocol';
+import {
+  auth as authMessages,
+  AuthUserAddRequest,
+  PutRequest,
+  QuotaChange,
+  RangeRequest,
+} from '@quorate/protocol';
 import type { TestClient } from '../../testing/test-client.ts';
 import type { RawClient } from './testing/raw-client.ts';
 import { TestCache } from './testing/test-cache.ts';
@@ -365,4 +372,75 @@ test('a get that waits long for its read index is logged as a slow range', async
   resolve();
   assert.equal(await reply, 'END\r\n');
   assert.equal(logger.count('slow request: KV/Range took 300 ms'), 1);
+});
+
+describe('a store that finds no room', () => {
+  const outOfMemory = /^SERVER_ERROR out of memory storing object.*\r\n/;
+  const old = 'VALUE k 0 3\r\nold\r\nEND\r\n';
+
+  async function openWithQuota(): Promise<TestCache> {
+    const cache = await TestCache.open();
+    const quotaChange = QuotaChange.create({ prefix: Buffer.from('memcached/'), maxBytes: 20 });
+    await cache.frontend.member.propose({ $case: 'quotaChange', quotaChange }, { deadlineMs: Infinity });
+    return cache;
+  }
+
+  test('deletes the old item if it is unconditional, before the next command for that item runs', async () => {
+    await using cache = await openWithQuota();
+    const client = await cache.connect();
+    for (const line of [
+      'set k 0 0 16',
+      'set k 0 6000 16',
+      'ms k 16',
+      'ms k 16 q T6000',
+      'set k 0 0 16 noreply',
+    ]) {
+      const refused = `${line}\r\n${'x'.repeat(16)}\r\n`;
+      const replies = await client.ask(`set k 0 0 3 noreply\r\nold\r\n${refused}get k\r\n`);
+      assert.equal(outOfMemory.test(replies), !line.endsWith('noreply'), line);
+      assert.equal(replies.replace(outOfMemory, ''), 'END\r\n', line);
+      const later = await client.ask(`${refused}set k 0 0 3 noreply\r\nnew\r\nget k\r\n`);
+      assert.equal(later.replace(outOfMemory, ''), 'VALUE k 0 3\r\nnew\r\nEND\r\n', line);
+    }
+  });
+
+  test('keeps the old item if it is conditional', async () => {
+    await using cache = await openWithQuota();
+    const client = await cache.connect();
+    const cas = /c(\d+)/.exec(await client.ask('ms k 3 c\r\nold\r\n'))?.[1];
+    for (const line of ['replace k 0 0 16', 'append k 0 0 16', `cas k 0 0 16 ${cas}`, `ms k 16 C${cas}`]) {
+      const replies = await client.ask(`${line}\r\n${'x'.repeat(16)}\r\nget k\r\n`);
+      assert.match(replies, outOfMemory, line);
+      assert.equal(replies.replace(outOfMemory, ''), old, line);
+    }
+  });
+
+  test('deletes the old item if the member has no memory to receive the new one', async (context) => {
+    await using cache = await TestCache.open();
+    const client = await cache.connect();
+    await client.ask('set k 0 0 3\r\nold\r\n');
+    context.mock.method(Reservation.prototype, 'tryResize', (bytes: number) => bytes < 2 ** 16);
+    client.send(`set k 0 0 ${2 ** 20}\r\n${'x'.repeat(2 ** 16 + 1)}`);
+    assert.match(await client.until('\r\n'), /^SERVER_ERROR .*too many requests/);
+    assert.equal(await (await cache.connect()).ask('get k\r\n'), 'END\r\n');
+  });
+
+  test('deletes the old item at every limit, but not in an outage', async (context) => {
+    await using cache = await TestCache.open();
+    const client = await cache.connect();
+    const propose = context.mock.method(cache.frontend.member, 'propose');
+    for (const [error, left] of [
+      [new StoreError('no-space'), 'END\r\n'],
+      [new ReplicaError('request-too-large', ''), 'END\r\n'],
+      [new ReplicaError('too-many-leases', ''), 'END\r\n'],
+      [new ReplicaError('overloaded', 'no compaction made room for the write in time'), 'END\r\n'],
+      [new ReplicaError('no-leader', ''), old],
+      [new ReplicaError('unknown-outcome', ''), old],
+    ] as const) {
+      await client.ask('set k 0 0 3\r\nold\r\n');
+      propose.mock.mockImplementationOnce(async () => Promise.reject(error));
+      assert.match(await client.ask('set k 0 0 3\r\nnew\r\n'), /^SERVER_ERROR/);
+      assert.equal(await client.ask('get k\r\n'), left, error.code);
+    }
+  });
 });

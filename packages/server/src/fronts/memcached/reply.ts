@@ -1,4 +1,4 @@
-import { ApiError, authErrors, replicaErrors, storeErrors } from '@quorate/api';
+import { ApiError, authErrors, replicaErrors, storeErrors, toApiError } from '@quorate/api';
 import type { MetaReply } from './command.ts';
 
 /** What a meta command may ask to learn about an item. */
@@ -57,6 +57,20 @@ const knownReplies: ReadonlyMap<string, string> = new Map([
   [storeErrors['auth-revision-old'].message, unauthenticated],
   [authErrors['not-logged-in'].message, unauthenticated],
 ]);
+
+/** A write that has waited in vain for a compaction is refused as `overloaded`. */
+const refusalsForRoom = [
+  storeErrors['no-space'],
+  storeErrors['quota-exceeded'],
+  replicaErrors['request-too-large'],
+  replicaErrors['too-many-leases'],
+  replicaErrors.overloaded,
+];
+
+/** Whether a write was refused because there is no room for it, or for its lease. */
+export function isRefusedForRoom(error: unknown): boolean {
+  return refusalsForRoom.some(({ message }) => toApiError(error)?.message.startsWith(message));
+}
 
 /** The line for a failed request. */
 export function errorLine(error: ApiError): string {
