@@ -11,6 +11,7 @@ export function prepare(program: Command, context: Context): Command {
   const { stdout, stderr } = context;
   return program
     .exitOverride()
+    .enablePositionalOptions()
     .hook('preAction', (_program, command) => noteRunningCommand(command, context))
     .showSuggestionAfterError()
     .helpCommand('help [command]', 'explain a command')
@@ -40,6 +41,35 @@ export function refuseRepeatedSelectors(command: Command): void {
     });
   }
   for (const inner of command.commands) refuseRepeatedSelectors(inner);
+}
+
+/**
+ * For `NAME COMMAND...`: refuses an option or `--` that follows the first word of COMMAND, unless `--` precedes COMMAND.
+ * Commander would take it away from COMMAND. The check runs before the line is parsed, because `--help` ends the parsing.
+ */
+export function refuseOptionsInCommand(program: Command, command: Command): void {
+  program.hook('preSubcommand', (_program, chosen) => {
+    if (chosen !== command) return;
+    const words = program.args.slice(1).values();
+    let operands = 0;
+    for (const word of words) {
+      // Commander passes on a negative number, as in `kill -9`.
+      if (!/^-./.test(word) || /^-\d*\.?\d+(e[+-]?\d+)?$/.test(word)) {
+        operands += 1;
+        continue;
+      }
+      // The message does not quote the word, because it may hold a password.
+      if (operands > 1) {
+        const hint = `Write -- before the command: quorate ${command.name()} NAME [OPTIONS] -- COMMAND [ITS OPTIONS]`;
+        throw usageError('an option after the command may be meant for quorate or for the command', hint);
+      }
+      const [flag] = /^--[^=]*|^-./.exec(word) ?? [];
+      const option = command.options.find(({ long, short }) => flag === long || flag === short);
+      // Commander handles `--`, `--help` and unknown options.
+      if (option === undefined) return;
+      if (option.required && word === flag) words.next();
+    }
+  });
 }
 
 /** The index of the first argument after `--`, or the number of arguments. */

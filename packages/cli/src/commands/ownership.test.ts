@@ -7,7 +7,7 @@ import { type CommandResult, runCommand } from '../testing/run-command.ts';
 /** Runs a command, and interrupts it when it prints that it waits. */
 async function interruptWaiting(cluster: FakeCluster, ...args: string[]): Promise<CommandResult> {
   const interrupt = new AbortController();
-  return runCommand([...args, '--endpoints', cluster.endpoints.join()], {
+  return runCommand(['--endpoints', cluster.endpoints.join(), ...args], {
     signal: interrupt.signal,
     onErrorOutput: (text) => {
       if (text.startsWith('waiting')) interrupt.abort();
@@ -82,4 +82,38 @@ test('lock --wait 0 tries once, and says that another owner has the lock', async
   await using _lock = await client.lock('nightly');
   const message = 'quorate: another owner has the lock nightly. Try again later, or give a longer --wait.\n';
   assert.deepEqual(await attempt(), [4, '', message]);
+});
+
+test('lock gives its command every word, or refuses the line and names --', async () => {
+  await using cluster = await FakeCluster.start(1);
+  const endpoints = cluster.endpoints.join();
+  const environment = { QUORATE_ENDPOINTS: endpoints };
+  const ways = [
+    (line: string) => runCommand(line.split(' '), { environment }),
+    (line: string) => runCommand(['shell'], { environment, stdin: `${line}\n` }),
+  ];
+  const options = [
+    '--timeout 20m',
+    '--ttl=1m',
+    `-e ${endpoints}`,
+    '--help',
+    '-h',
+    '--json',
+    '-psecret',
+    '-- file',
+  ];
+  for (const run of ways) {
+    for (const option of options) {
+      for (const start of ['lock job echo', `lock --ttl=1m -e${endpoints} job --wait 5m --escaped echo a`]) {
+        const { code, stdout, stderr } = await run(`${start} ${option}`);
+        assert.deepEqual([code, stdout], [2, ''], `${start} ${option}`);
+        assert.match(stderr, /Write -- before the command/);
+        assert.doesNotMatch(stderr, /secret/);
+      }
+      assert.equal((await run(`lock job --wait 5m -- echo a ${option}`)).stdout, `a ${option}\n`);
+    }
+    assert.equal((await run(`lock -e ${endpoints} job --wait 5m echo a -9 -`)).stdout, 'a -9 -\n');
+    assert.match((await run('lock job --tll 1m -- echo')).stderr, /unknown option '--tll'/);
+    assert.match((await run('lock job --help')).stdout, /^Usage: quorate lock/);
+  }
 });

@@ -12,6 +12,7 @@ import {
   withGrace,
 } from '../child-command.ts';
 import { CliError, messageOf, usageError } from '../cli-error.ts';
+import { refuseOptionsInCommand } from '../command-setup.ts';
 import { type ConnectionOptions, withConnection } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { exitCodeOf } from '../exit-code.ts';
@@ -39,7 +40,7 @@ With --wait 0 it tries once. If another owner still has the lock when --wait end
 
 Without COMMAND it prints the key of the lock, and holds the lock until it is interrupted. The key exists as long as the lock is held.
 
-COMMAND gets the key in QUORATE_LOCK_KEY and the fencing token in QUORATE_LOCK_REVISION (also in ETCD_LOCK_KEY and ETCD_LOCK_REV). Its exit code becomes the exit code of quorate. Write -- before COMMAND if it has options.
+COMMAND gets the key in QUORATE_LOCK_KEY and the fencing token in QUORATE_LOCK_REVISION (also in ETCD_LOCK_KEY and ETCD_LOCK_REV). Its exit code becomes the exit code of quorate. Write -- before COMMAND if it has options. Without --, an option after the first word of COMMAND is refused.
 
 The lock is released when the process of COMMAND ends, and services that it has started keep running. If the lock is lost, COMMAND and all that it has started receive SIGTERM, and SIGKILL after the time of --grace. If quorate is interrupted, only COMMAND receives SIGTERM at first. The rest is stopped when COMMAND has ended or that time is over. Without --grace, the present step of a script receives SIGTERM after 7 seconds. On Windows only COMMAND itself is killed, at once.
 
@@ -60,6 +61,7 @@ export function addLock(program: Command, cli: Invocation): void {
     .description(lockDescription)
     .argument('<name>', 'the name of the lock')
     .argument('[command...]', 'the command to run while the lock is held');
+  refuseOptionsInCommand(program, command);
   withOwnership(withGrace(command)).action(
     async (nameText: string, words: string[], options: OwnershipOptions) => {
       const name = toBytes(nameText, options);

@@ -106,7 +106,7 @@ export function withAccess(command: Command): Command {
 
 /** Allows the same options before the name of the command, as in etcdctl. Options after the name take precedence. */
 export function takeConnectionFromProgram(program: Command): void {
-  withConnection(program.enablePositionalOptions()).hook('preAction', (_program, command) => {
+  withConnection(program).hook('preAction', (_program, command) => {
     const takesDataDir = command.options.some(({ description }) => description === dataDirHelp);
     // For the other commands it has another meaning, and must not be lost.
     if (program.getOptionValue('dataDir') !== undefined && !takesDataDir)
