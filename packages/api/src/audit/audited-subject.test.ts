@@ -55,6 +55,8 @@ test('the result is short, whatever an unauthenticated caller sends', () => {
   assert.match(text, /\(1000000 bytes\).*|\(1000000 characters\)/);
 });
 
-test('the subject of a request for a quota is its prefix', () => {
-  assert.deepEqual(subjectOf({ prefix: Buffer.from('a/'), maxKeys: 1 }), { ranges: [{ key: 'a/' }] });
+test('the subject of a request for a quota is its prefix and its limits, even one of 0', () => {
+  const [prefix, ranges] = [Buffer.from('a/'), [{ key: 'a/' }]];
+  assert.deepEqual(subjectOf({ prefix, maxBytes: undefined, maxKeys: 1 }), { max_keys: 1, ranges });
+  assert.deepEqual(subjectOf({ prefix, maxBytes: 0, maxKeys: 0 }), { max_bytes: 0, max_keys: 0, ranges });
 });

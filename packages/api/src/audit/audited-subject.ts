@@ -14,8 +14,8 @@ const partsMax = 256;
 const textMaxLength = 256;
 
 /**
- * Extracts what a decoded request is about, for the audit log: the names of users, roles, leases and members, and the
- * key ranges. Long strings and many ranges are truncated, and the result says so.
+ * Extracts what a decoded request is about, for the audit log: the names of users, roles, leases and members, the
+ * key ranges, and the limits of a quota. Long strings and many ranges are truncated, and the result says so.
  */
 export function subjectOf(request: unknown): Message {
   const subject: Record<string, unknown> = {};
@@ -24,6 +24,8 @@ export function subjectOf(request: unknown): Message {
     const name = nameIn(request[field]);
     if (name !== null) subject[field] = name;
   }
+  if (typeof request['maxBytes'] === 'number') subject['max_bytes'] = request['maxBytes'];
+  if (typeof request['maxKeys'] === 'number') subject['max_keys'] = request['maxKeys'];
   const { ranges, isComplete } = rangesIn(request);
   if (ranges.length > 0) subject['ranges'] = ranges;
   if (!isComplete) subject['more_ranges'] = true;
