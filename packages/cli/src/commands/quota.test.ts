@@ -190,3 +190,16 @@ for (const [count, ballast, state] of [
     assert.equal(await client.count({ prefix: 'a/' }), count);
   });
 }
+
+test('quota set says which earlier limit it lifts', async () => {
+  await using store = await start();
+  const { run } = store;
+  assert.doesNotMatch(await run('quota set a/ --bytes 1MiB --keys 0'), /lifted/);
+  assert.doesNotMatch(await run('quota set a/b --bytes 1MiB'), /lifted/);
+  assert.match(await run('quota set a/ --bytes 2MiB'), /^The earlier limit of 0 keys is lifted\./m);
+  assert.doesNotMatch(await run('quota set a/ --bytes 1MiB'), /lifted/);
+  assert.partialDeepStrictEqual(JSON.parse(await run('quota set a/ --keys 5 --json')), {
+    maxBytes: null,
+    lifted: { maxBytes: 2 ** 20 },
+  });
+});

@@ -20,7 +20,7 @@ const progressIntervalMs = 500;
 
 const setDescription = `Limits the live keys that begin with PREFIX. A write that would grow them beyond a limit is refused. Only root may set quotas.
 
-Give --bytes, --keys or both. They replace both earlier limits of PREFIX. No key is deleted, even if PREFIX is above a limit already.
+Give --bytes, --keys or both. They replace both earlier limits of PREFIX, so a limit that you leave out is lifted, and the output says so. No key is deleted, even if PREFIX is above a limit already.
 
 The command waits until the existing keys are counted, so the timeout is 5m by default. If you interrupt the wait, the quota stays set. See docs/operating/space.md#quotas-of-prefixes.`;
 
@@ -41,7 +41,7 @@ export function addQuota(program: Command, cli: Invocation): void {
     .argument('<prefix>', 'the beginning of the keys, such as tenants/a/')
     .option('--bytes <size>', 'the most bytes of live keys and values, such as 100MiB')
     .option('--keys <count>', 'the most live keys')
-    .option('--json', 'print JSON, with the prefix escaped as in the table');
+    .option('--json', 'print JSON, with the prefix escaped as in the table, and a lifted limit in "lifted"');
   withConnection(withEscapes(set)).action(async (prefix: string, options: SetOptions) =>
     setQuota(cli, toPrefix(prefix, options), options),
   );
@@ -86,18 +86,24 @@ async function setQuota(cli: Invocation, prefix: Buffer, options: SetOptions): P
   };
   const timeout =
     options.timeout === undefined ? {} : { timeoutMs: parseDuration('--timeout', options.timeout) };
-  const quota = await cli.request(options, async (client, call) => {
+  const { before, quota } = await cli.request(options, async (client, call) => {
+    const before = (await client.quotas.list(call)).find((each) => prefix.equals(each.prefix));
     using line = new ProgressLine(cli.context.stderr);
     const end = new AbortController();
     const shown = cli.context.stderr.isTTY === true && showCount(client, prefix, line, end.signal);
     try {
-      return await client.quotas.set(prefix, limits, { ...call, ...timeout });
+      return { before, quota: await client.quotas.set(prefix, limits, { ...call, ...timeout }) };
     } finally {
       end.abort();
       await shown;
     }
   });
-  await cli.print(options, toJson(quota), toTable([quota]));
+  const name = limits.maxBytes === null ? 'maxBytes' : 'maxKeys';
+  const lifted = limits[name] === null ? (before?.[name] ?? null) : null;
+  if (lifted === null) return cli.print(options, toJson(quota), toTable([quota]));
+  const amount = name === 'maxBytes' ? formatBytes(lifted) : counted(lifted, 'key');
+  const note = `The earlier limit of ${amount} is lifted. To have both limits, give --bytes and --keys together.\n`;
+  await cli.print(options, { ...toJson(quota), lifted: { [name]: lifted } }, toTable([quota]) + note);
 }
 
 function parseSize(text: string): number {
