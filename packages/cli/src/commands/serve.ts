@@ -245,9 +245,10 @@ async function runMember(
   letHeapGrow(memoryBytes);
   keepCodeThroughPauses(memoryBytes);
   collectStartGarbage();
+  // The supervisor prints the members when all are up, so it needs their list first.
+  const watch = report === null ? null : watchCluster(server, report);
   report?.({ kind: 'up' });
   reportStart();
-  const watch = report === null ? null : watchLeader(server, report);
   const failure = await Promise.race([server.failed, stopWanted.then(() => null)]);
   if (failure !== null) report?.(endReport('failed', failure));
   if (watch !== null) clearInterval(watch);
@@ -280,17 +281,22 @@ async function closeServer(server: RunningServer): Promise<Error | null> {
   }
 }
 
-/** How often `watchLeader` reads the member's status. */
+/** How often `watchCluster` reads the member's status. */
 const watchIntervalMs = 100;
 
-/** Reports the leader that the member knows, now and after each change. */
-function watchLeader(server: RunningServer, report: Report): NodeJS.Timeout {
+/** Reports the members and the leader that the member knows, now and after each change. */
+function watchCluster(server: RunningServer, report: Report): NodeJS.Timeout {
   let last = '';
   const look = (): void => {
-    const { leader, term } = server.status();
-    const now = `${leader} ${term}`;
+    const { leader, term, configuration, appliedIndex } = server.status();
+    const members = configuration.addresses.map(({ id, name }) => {
+      const attributes = server.memberAttributes().get(id) ?? { name, clientUrls: [] };
+      return { id: id.toString(16), ...attributes };
+    });
+    const now = JSON.stringify([String(leader), term, members]);
     if (now === last) return;
     last = now;
+    if (members.length > 0) report({ kind: 'members', members, index: appliedIndex });
     report({ kind: 'leader', leader: leader === null ? null : leader.toString(16), term });
   };
   look();

@@ -12,7 +12,7 @@ import { memberEnvironment, memberFlags, type MemberPlan } from './cluster-plan.
 import { LeaderReports, type KnownLeader } from './leader-reports.ts';
 import { MemberProcess } from './member-process.ts';
 import type { StopSignals } from './stop-signals.ts';
-import type { MemberReport } from './supervision.ts';
+import type { MemberList, MemberReport } from './supervision.ts';
 
 export type LocalClusterOptions = {
   readonly plans: readonly MemberPlan[];
@@ -43,16 +43,20 @@ export class LocalCluster {
   readonly #allGone = Promise.withResolvers<void>();
   /** The leader, if a majority elected it before all members had started. */
   #earlyLeader: KnownLeader | null = null;
+  /** The newest list of the cluster's members. It differs from the plans after `quorate member add` or `remove`. */
+  #listed: MemberList;
+  #noteFiles: Disposable | null = null;
   #phase: 'starting' | 'running' | 'stopping' = 'starting';
 
   constructor(options: LocalClusterOptions) {
     this.#options = options;
+    this.#listed = { members: options.plans.map(({ id, name }) => ({ id, name, clientUrls: [] })), index: 0 };
   }
 
   /** Runs the cluster until a signal stops it. Rejects if a member cannot start, or when all members have exited. */
   async run(): Promise<void> {
     const { signals, directory, context } = this.#options;
-    using _note = noteCluster(this.#note(), directory, context);
+    this.#noteFiles = noteCluster(this.#note(), directory, context);
     try {
       this.#start();
       const stopped = signals.first.then(() => null);
@@ -66,16 +70,32 @@ export class LocalCluster {
         throw new CliError('all members have exited', { hint: `See ${this.#path('m1.log')}.` });
     } finally {
       await this.#stop();
+      this.#noteFiles[Symbol.dispose]();
     }
   }
 
   #note(): ClusterNote {
-    const { plans, certificates } = this.#options;
-    return {
-      pid: process.pid,
-      clientPorts: plans.map(({ clientPort }) => clientPort),
-      tls: certificates !== null,
-    };
+    const own = this.#listedPlans().map(({ clientPort }) => clientPort);
+    const urls = this.#listed.members.flatMap(({ clientUrls }) => clientUrls);
+    // A note names only ports of this machine.
+    const published = urls.flatMap((url) => /\/\/(?:127\.0\.0\.1|localhost):(\d+)/.exec(url)?.[1] ?? []);
+    const clientPorts = [...new Set([...own, ...published.map(Number)])];
+    return { pid: process.pid, clientPorts, tls: this.#options.certificates !== null };
+  }
+
+  #listedPlans(): readonly MemberPlan[] {
+    return this.#options.plans.filter(({ id }) => this.#listed.members.some((member) => member.id === id));
+  }
+
+  #handleMembers(list: MemberList): void {
+    if (list.index < this.#listed.index || this.#phase === 'stopping') return;
+    const before = endpointsIn(this.#note());
+    this.#listed = list;
+    const note = this.#note();
+    if (endpointsIn(note) === before) return;
+    this.#noteFiles?.[Symbol.dispose]();
+    this.#noteFiles = noteCluster(note, this.#options.directory, this.#options.context);
+    if (this.#phase === 'running') this.#print(`the endpoints are now ${endpointsIn(note)}`, 'cyan');
   }
 
   #start(): void {
@@ -106,6 +126,9 @@ export class LocalCluster {
       case 'removed':
         this.#handleRemoval(plan);
         return;
+      case 'members':
+        this.#handleMembers(report);
+        return;
       case 'leader':
         this.#printLeader(this.#leaderReports.add(plan.id, report));
         return;
@@ -120,6 +143,10 @@ export class LocalCluster {
   /** The members that have not been removed from the cluster. */
   #remaining(): readonly MemberProcess[] {
     return this.#members.filter(({ plan }) => !this.#removed.has(plan.id));
+  }
+
+  #processOf(id: string): MemberProcess | undefined {
+    return this.#members.find(({ plan }) => plan.id === id);
   }
 
   #areAllUp(): boolean {
@@ -157,8 +184,9 @@ export class LocalCluster {
       'yellow',
     );
     this.#line(`            ${program.name} serve ${args.map(pastedWord).join(' ')}`);
-    const members = this.#remaining();
-    const left = members.filter((member) => !member.isGone).length;
+    const { members } = this.#listed;
+    // A member that was added in another terminal is assumed to run.
+    const left = members.filter(({ id }) => this.#processOf(id)?.isGone !== true).length;
     const majority = Math.floor(members.length / 2) + 1;
     if (left < majority) {
       const verb = left === 1 ? 'is' : 'are';
@@ -183,17 +211,20 @@ export class LocalCluster {
   }
 
   #announceMembers(): void {
-    const rows = this.#remaining().map((member) => {
+    const rows = this.#listed.members.map(({ id, clientUrls }) => {
+      const member = this.#processOf(id);
+      if (member === undefined) return [`  ${this.#nameOf(id)}`, clientUrls.join() || '-', '-', '-'];
       const { name, clientPort, peerPort } = member.plan;
       return [`  ${name}`, `127.0.0.1:${clientPort}`, `127.0.0.1:${peerPort}`, String(member.pid)];
     });
+    rows.sort(([one = ''], [other = '']) => one.localeCompare(other));
     this.#options.context.stdout.write(formatTable(['  MEMBER', 'CLIENTS', 'PEERS', 'PID'], rows));
     if (this.#earlyLeader !== null) this.#ready.resolve(this.#earlyLeader);
   }
 
   #announceReady({ leader, term }: KnownLeader): void {
     const { certificates, directory, context } = this.#options;
-    const plans = this.#remaining().map(({ plan }) => plan);
+    const plans = this.#listedPlans();
     const scheme = certificates === null ? '' : 'https://';
     const caches = plans.flatMap(({ memcachedPort }) => memcachedPort ?? []);
     const endpoints = endpointsIn(this.#note());
@@ -267,7 +298,7 @@ export class LocalCluster {
   }
 
   #nameOf(id: string | null): string {
-    return this.#options.plans.find((plan) => plan.id === id)?.name ?? `member ${id}`;
+    return this.#listed.members.find((member) => member.id === id)?.name || `member ${id}`;
   }
 
   #path(file: string): string {

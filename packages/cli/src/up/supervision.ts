@@ -1,5 +1,11 @@
 import type { StopSignals } from './stop-signals.ts';
 
+/** A member of the cluster, whoever has started it. The id is hexadecimal, and `clientUrls` is empty until it has run. */
+type ListedMember = { readonly id: string; readonly name: string; readonly clientUrls: readonly string[] };
+
+/** The members of the cluster, as a member knows them when it has applied the log up to `index`. */
+export type MemberList = { readonly members: readonly ListedMember[]; readonly index: number };
+
 /** A message from a member to the `quorate up` that started it. */
 export type MemberReport =
   /** The member cannot start yet. It repeats this report while it waits. */
@@ -8,6 +14,7 @@ export type MemberReport =
   | { readonly kind: 'up' }
   /** The member knows a new leader, by its id in hexadecimal, or null for none. */
   | { readonly kind: 'leader'; readonly leader: string | null; readonly term: number }
+  | ({ readonly kind: 'members' } & MemberList)
   /** The member was removed from the cluster, and ends. */
   | { readonly kind: 'removed' }
   /** The member could not start. */
@@ -45,6 +52,6 @@ export function leaveSupervisor(): void {
 export function toMemberReport(message: unknown): MemberReport | null {
   if (typeof message !== 'object' || message === null || !('kind' in message)) return null;
   const { kind } = message;
-  const isKnown = ['waiting', 'up', 'leader', 'removed', 'refused', 'failed'].some((each) => each === kind);
-  return isKnown ? (message as MemberReport) : null;
+  const kinds = ['waiting', 'up', 'leader', 'members', 'removed', 'refused', 'failed'];
+  return kinds.some((each) => each === kind) ? (message as MemberReport) : null;
 }

@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { freePortRange } from '@quorate/bench';
 import { QuorateClient } from '@quorate/client';
+import type { ClusterNote } from '../connection/cluster-note.ts';
 import { commandFile } from '../testing/command-file.ts';
 import { QuorateProcess } from '../testing/quorate-process.ts';
 import { runCommand } from '../testing/run-command.ts';
@@ -90,6 +91,37 @@ test('a removed member is left out, and the restart command of another keeps the
   const [, flags = ''] = await again.sees(/serve --config-file 'my data.m2\.json' (.*)\n/);
   assert.ok(flags.includes(backup), flags);
   await again.sees(/1 of 2 members is running/);
+  again.signal('SIGTERM');
+  assert.equal(await again.exitCode(), 0);
+});
+
+test('the endpoints follow the replacement of a member, also after a restart', async (context) => {
+  const directory = await temporary(context);
+  const port = await freePortRange(8);
+  const connection = ['--timeout=2m', '-e', `127.0.0.1:${port + 2}`];
+  const clientPorts = [port + 2, port + 4, port + 6];
+  const endpoints = clientPorts.map((each) => `127.0.0.1:${each}`).join();
+  await using up = new QuorateProcess(['up', '-d', 'data', '--base-port', String(port)], directory);
+  await up.sees(/Ready: /);
+  while (!(await runCommand(['member', 'list', ...connection])).stdout.includes(' m1 ')) await sleep(50);
+  while ((await runCommand(['member', 'remove', 'm1', ...connection])).code === 4) await sleep(50);
+  const urls = [`--client-url=http://127.0.0.1:${port + 6}`, `--peer-url=http://127.0.0.1:${port + 7}`];
+  const add = ['member', 'add', 'n4', ...urls, '--json', ...connection];
+  let added = await runCommand(add);
+  while (added.code === 4) added = await runCommand(add);
+  const { args } = JSON.parse(added.stdout) as { args: string[] };
+  await using _n4 = new QuorateProcess(['serve', ...args], directory);
+  await up.sees(new RegExp(`the endpoints are now ${endpoints}\n`));
+  const note = JSON.parse(await readFile(join(directory, 'data/running.json'), 'utf8')) as ClusterNote;
+  assert.deepEqual(note.clientPorts, clientPorts);
+  up.signal('SIGTERM');
+  assert.equal(await up.exitCode(), 0);
+
+  await using again = new QuorateProcess(['up', '-d', 'data'], directory);
+  await again.sees(/Ctrl-C stops/);
+  assert.match(again.stdout, new RegExp(`QUORATE_ENDPOINTS\\W+${endpoints}'?\n`));
+  assert.match(again.stdout, new RegExp(`^ {2}n4 .*:${port + 6} `, 'm'));
+  assert.doesNotMatch(again.stdout, new RegExp(`:${port}\\b`));
   again.signal('SIGTERM');
   assert.equal(await again.exitCode(), 0);
 });

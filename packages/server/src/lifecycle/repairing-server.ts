@@ -86,6 +86,10 @@ export class RepairingServer implements RunningServer {
     return this.#server.peers();
   }
 
+  memberAttributes(): ReturnType<RunningServer['memberAttributes']> {
+    return this.#server.memberAttributes();
+  }
+
   versionObstacle(): string | null {
     return this.#server.versionObstacle();
   }

@@ -1,4 +1,5 @@
 import type { ApiMethod } from '@quorate/api';
+import type { Store } from '@quorate/kv';
 import type { ReplicaStatus } from '@quorate/replica';
 import type { PeerConnection } from '../network/peer/tcp-peer-transport.ts';
 
@@ -28,6 +29,8 @@ export type RunningServer = {
   readMetrics(): Promise<string>;
   /** The peers that this member knows. `problem` says why a peer is unreachable, and is null if it is connected. */
   peers(): readonly Pick<PeerConnection, 'id' | 'name' | 'urls' | 'problem'>[];
+  /** @internal The name and the client URLs that each member has published, by id. It may include removed members. */
+  memberAttributes(): ReturnType<Store['memberAttributes']>;
   /** Which members prevent the raise of the cluster version that this member needs to serve. Null if none does. */
   versionObstacle(): string | null;
   /**
