@@ -214,3 +214,13 @@ test('a program that reports one status again and again, and closes nothing, kee
     );
     assert.equal((await client.get('k'))?.version, 103, 'the key had no gap');
   }));
+
+test('without room, the call resolves and reports that, and the key appears when there is room', () =>
+  withTestCluster(options, async (cluster) => {
+    await cluster.client.quotas.set('k', { maxBytes: 1 });
+    const { handle, codes } = await register(cluster, 'a');
+    assert.deepEqual([handle.isRegistered, codes], [false, ['quota-exceeded']]);
+    await cluster.client.quotas.set('k', { maxBytes: 1_000 });
+    await cluster.advance(5_000);
+    assert.deepEqual([handle.isRegistered, await valueOf(cluster)], [true, 'a']);
+  }));
