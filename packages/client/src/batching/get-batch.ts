@@ -44,6 +44,10 @@ export class GetBatch implements Sendable {
   readonly #writer = new BinaryWriter();
   #body: Uint8Array | null = null;
 
+  get timeoutMs(): number {
+    return (this.gets[0] as BatchedGet).timeoutMs;
+  }
+
   /** Whether a get may join the batch. Its deadline must be similar, because the server gives the batch one timeout. */
   takes({ deadlineMs, timeoutMs }: TimeLimit): boolean {
     const first = this.gets[0] as BatchedGet;

@@ -106,7 +106,11 @@ export class PutBatch implements Sendable {
   }
 
   get retryMinMs(): number {
-    return 2 * answerMarginMs((this.puts[0] as BatchedPut).timeoutMs);
+    return 2 * answerMarginMs(this.timeoutMs);
+  }
+
+  get timeoutMs(): number {
+    return (this.puts[0] as BatchedPut).timeoutMs;
   }
 
   /** Each put has its id in the client session, and the batch has none. No put may be added afterwards. */

@@ -10,6 +10,7 @@ import {
   WireError,
 } from '@quorate/protocol';
 import { asBuffer } from '../bytes.ts';
+import { beginCall } from '../clock.ts';
 import { answerMarginMs } from '../transport/answer-margin.ts';
 import type { CallKind } from '../transport/call-failure.ts';
 import type { CallOptions } from './call-options.ts';
@@ -60,10 +61,22 @@ export type TimeLimit = {
   readonly trace: TracedCall | null;
 };
 
-/** The time limit of a call that begins now. Throws `invalid-argument`. */
-export function timeLimitOf(options: CallOptions, settings: Settings): TimeLimit {
+/** A symbol, so that no check of options and no public type knows it. */
+const sharedDeadline = Symbol('sharedDeadline');
+
+/** The time limit of a call that begins now, or the one from `withSharedLimit`. Throws `invalid-argument`. */
+export function timeLimitOf(
+  options: CallOptions & { [sharedDeadline]?: number },
+  settings: Settings,
+): TimeLimit {
   const timeoutMs = integer('timeoutMs', options.timeoutMs ?? settings.timeoutMs, 1);
-  return { deadlineMs: settings.clock.nowMs() + timeoutMs, timeoutMs, trace: currentCall() };
+  const deadlineMs = options[sharedDeadline] ?? beginCall(settings.clock) + timeoutMs;
+  return { deadlineMs, timeoutMs, trace: currentCall() };
+}
+
+/** Returns options that give all requests of a call one time limit, which begins now. */
+export function withSharedLimit<Options extends CallOptions>(options: Options, settings: Settings): Options {
+  return { ...options, [sharedDeadline]: timeLimitOf(options, settings).deadlineMs };
 }
 
 /** With several endpoints, an attempt that may be retried gets half of the remaining time, but at least this long. */

@@ -14,7 +14,7 @@ import { PreparedCall } from './prepared-call.ts';
 import type { Sendable } from '../endpoints/sendable.ts';
 import { Delivery, type Race } from '../endpoints/race.ts';
 import { RouteRepair } from '../endpoints/route-repair.ts';
-import { type TransportFailure, unsent } from '../transport/transport-failure.ts';
+import { lateConnection, type TransportFailure } from '../transport/transport-failure.ts';
 import { WriteOrder } from '../sessions/write-order.ts';
 import type { WriteTicket } from '../sessions/write-ticket.ts';
 import { WriteWindow } from './write-window.ts';
@@ -27,10 +27,7 @@ export type EndedAttempt = { readonly route: Route; readonly token: string | nul
   | { readonly answer: null; readonly failure: CallFailure }
 );
 
-const notConnected: UnaryResult = {
-  ok: false,
-  failure: unsent({ reason: 'no connection in time', code: 'unavailable' }),
-};
+const notConnected: UnaryResult = { ok: false, failure: lateConnection };
 
 /** Sends one attempt of a call to one endpoint, and reports the result to `HealthTracker` and `LeaderTracker`. */
 export class Sender implements LegSender {
@@ -58,7 +55,7 @@ export class Sender implements LegSender {
     this.window = new WriteWindow(settings);
     this.repair = new RouteRepair(settings, this.endpoints, this.pauses);
     this.discovery = new Discovery(settings, this.endpoints, members);
-    this.health = new HealthTracker(this.endpoints, this.leader, this.repair, this.discovery);
+    this.health = new HealthTracker(this.endpoints, this.leader, this.repair, this.discovery, settings.clock);
     const { routes } = this.endpoints;
     const hasChoice =
       routes.length > 1 || settings.followMembers || routes[0]?.connection.isReplaceable === true;
@@ -113,8 +110,9 @@ export class Sender implements LegSender {
    * connection errors are reported later, when the connection is used.
    */
   async connect(route: Route, waitMs: number, signal: AbortSignal | undefined): Promise<CallFailure | null> {
+    const startMs = this.settings.clock.nowMs();
     if ((await route.connection.connect(waitMs, signal)) !== 'gave-up') return null;
-    this.health.reportUnavailable(route);
+    this.health.reportTimeout(route, startMs);
     const endpoint = route.endpoint.address;
     const { member = endpoint, trouble = null } = route.connection.condition?.() ?? {};
     const message = `${member} ${trouble?.cause ?? 'is not available: no connection in time'}`;
@@ -199,7 +197,7 @@ export class Sender implements LegSender {
       call.uncertain ??= new QuorateError('unknown-outcome', message);
     }
     const failure = this.explain(route, result.failure, call.kind, call.decodeRequest());
-    this.health.reportFailure(route, result.failure, failure);
+    this.health.reportFailure(route, call, result.failure, failure);
     if (call.ticket !== null && failure.advice === 'follow') this.order.refusedOutOfOrder(call.ticket);
     if (call.ticket !== null && failure.error.code === 'overloaded') this.window.halve(call.ticket);
     return { route, token, answer: null, failure };

@@ -24,6 +24,7 @@ function track(context: TestContext): { tracker: HealthTracker; route: Route } {
     new LeaderTracker(endpoints, settings),
     new RouteRepair(settings, endpoints, new Pauses(settings, endpoints)),
     new Discovery(settings, endpoints, { listMembers: () => Promise.resolve([]) }),
+    settings.clock,
   );
   return { tracker, route: endpoints.routes[0] as Route };
 }
@@ -46,7 +47,7 @@ test('only a failure that is no answer of a working member makes a route failing
     const { tracker, route } = track(context);
     const failure = refusalOf({ code, message, mayHaveEffect: false });
     const judged = judgeFailure(failure, 'read', route.endpoint.address, 1_000);
-    if (kind === 'call') tracker.reportFailure(route, failure, judged);
+    if (kind === 'call') tracker.reportFailure(route, { deadlineMs: 1, timeoutMs: 1 }, failure, judged);
     else tracker.reportStreamFailure(route, failure, judged);
     assert.equal(route.health.state, state, `${kind}: ${message}`);
   }

@@ -1,10 +1,12 @@
 import { grpcStatus } from '@quorate/grpc/client';
-import type { CallFailure } from '../transport/call-failure.ts';
+import { type Clock, wasMostlyBlocked } from '../clock.ts';
+import { type CallFailure, isTimeout } from '../transport/call-failure.ts';
 import type { TransportFailure } from '../transport/transport-failure.ts';
 import type { Discovery } from './discovery.ts';
 import type { EndpointSet, Route } from './endpoint-set.ts';
 import type { LeaderTracker } from './leader-tracker.ts';
 import type { RouteRepair } from './route-repair.ts';
+import type { Sendable } from './sendable.ts';
 
 /**
  * Receives what calls, batches, logins and streams have observed on a route. Updates the `RouteHealth`, and notifies
@@ -15,13 +17,21 @@ export class HealthTracker {
   readonly #leader: LeaderTracker;
   readonly #repair: RouteRepair;
   readonly #discovery: Discovery;
+  readonly #clock: Clock;
   #loginRoute: Route | null = null;
 
-  constructor(endpoints: EndpointSet, leader: LeaderTracker, repair: RouteRepair, discovery: Discovery) {
+  constructor(
+    endpoints: EndpointSet,
+    leader: LeaderTracker,
+    repair: RouteRepair,
+    discovery: Discovery,
+    clock: Clock,
+  ) {
     this.#endpoints = endpoints;
     this.#leader = leader;
     this.#repair = repair;
     this.#discovery = discovery;
+    this.#clock = clock;
   }
 
   /** A request was answered. `neededLeader`: it was an operation that no member can execute alone. */
@@ -31,9 +41,14 @@ export class HealthTracker {
   }
 
   /** A request has failed. `judged` is null for a hedged copy whose failure does not end its attempt. */
-  reportFailure(route: Route, { grpcCode }: TransportFailure, judged: CallFailure | null): void {
-    if (grpcCode === grpcStatus.unavailable || grpcCode === grpcStatus.deadlineExceeded)
-      this.reportUnavailable(route);
+  reportFailure(
+    route: Route,
+    request: Sendable,
+    failure: TransportFailure,
+    judged: CallFailure | null,
+  ): void {
+    if (isTimeout(failure)) this.reportTimeout(route, request.deadlineMs - request.timeoutMs);
+    else if (failure.grpcCode === grpcStatus.unavailable) this.reportUnavailable(route);
     // Any other status is an answer, so the endpoint works. But a learner or a corrupt member makes a connection useless.
     else if (judged?.advice === 'next-endpoint') this.#suspect(route);
   }
@@ -47,7 +62,15 @@ export class HealthTracker {
     else if (error.code === 'learner' || error.code === 'corrupt') this.#suspect(route);
   }
 
-  /** A call cannot use the route: it does not connect in time, or its member neither accepts a token nor issues one. */
+  /**
+   * A call that began at `startMs` got no connection or no answer in time. That says nothing about the member if this
+   * process was blocked for most of that time, and a needless change of member could cost a lock.
+   */
+  reportTimeout(route: Route, startMs: number): void {
+    if (!wasMostlyBlocked(this.#clock, startMs)) this.reportUnavailable(route);
+  }
+
+  /** A call cannot use the route, as when its member neither accepts a token nor issues one. */
   reportUnavailable(route: Route): void {
     this.#endpoints.failed(route);
     this.#leader.lost(route);

@@ -106,13 +106,13 @@ export class Hedger {
       if (race.isOver) void discardSpare(race.request, result.body, route.latest.connection);
       else this.#finish(leg, result, true);
     } else if (race.isOver) {
-      this.#sender.health.reportFailure(route, result.failure, null);
+      this.#sender.health.reportFailure(route, race.request, result.failure, null);
     } else if (race.legs.length === 0) {
       this.#finish(leg, result, false);
     } else {
       const failure = this.#sender.explain(route, result.failure, race.request.kind);
       if (decides(failure, race.request)) return this.#finish(leg, result, true);
-      this.#sender.health.reportFailure(route, result.failure, null);
+      this.#sender.health.reportFailure(route, race.request, result.failure, null);
       race.failedRoute = route;
       if (failure.error.outcome === 'unknown') race.hasUnknownOutcome = true;
       if (failure.advice === 'give-up') race.copiesLeft = 0;

@@ -11,6 +11,8 @@ export interface Sendable extends TracedRequest {
   readonly kind: CallKind;
   readonly to: 'leader' | 'any' | Route;
   readonly deadlineMs: number;
+  /** The call began this long before its deadline. */
+  readonly timeoutMs: number;
   /** No further attempt begins if less time than this is left. */
   readonly retryMinMs: number;
   readonly signal: AbortSignal | undefined;

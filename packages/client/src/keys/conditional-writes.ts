@@ -4,11 +4,13 @@
  */
 import type { DeleteRangeRequest, RequestOp } from '@quorate/protocol';
 import type { Bytes } from '../bytes.ts';
+import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
+import { withSharedLimit } from '../calls/prepared-call.ts';
 import { isGiven } from '../options/option-names.ts';
 import { QuorateError, withUnknownOutcome } from '../quorate-error.ts';
 import { withJson } from '../with-json.ts';
-import { lacksResult, sharedLimit, type WriteOptions } from './held.ts';
+import { lacksResult, type WriteOptions } from './held.ts';
 import { hasRevision, staleRevision } from './if-revision.ts';
 import type { KeyValue } from './key-value.ts';
 import {
@@ -57,12 +59,12 @@ export async function putConditionally(
           { $case: 'requestPutWithTtl', requestPutWithTtl: expiring },
           operation.range({ key }, { keysOnly: isLarge }).wire.request,
         ];
-  const remaining = isLarge ? sharedLimit(caller, options) : null;
+  const shared = isLarge ? withSharedLimit(toCallOptions(options), caller.settings) : null;
   const { revision, results } = await send(caller, operations, options, key, ifRevision);
   const [written, read] = results;
   if (written?.kind !== 'put') throw lacksResult();
   const entry = read?.kind === 'range' ? read.items[0] : undefined;
-  const lease = entry && remaining ? await readLease(caller, entry, remaining) : (entry?.lease ?? 0n);
+  const lease = entry && shared ? await readLease(caller, entry, shared) : (entry?.lease ?? 0n);
   return withJson({ revision, previous: written.previous, lease });
 }
 
@@ -82,11 +84,11 @@ function reserveReadBack({ sender }: Caller, valueBytes: number): Disposable | n
 async function readLease(
   caller: Caller,
   { key, modRevision }: KeyValue,
-  remaining: ReturnType<typeof sharedLimit>,
+  shared: CallOptions,
 ): Promise<bigint> {
   // Use the root caller: a closing namespace waits for this call, but would refuse the call's second request.
   const read = (revision: number): Promise<RangePage> =>
-    readPage(caller.root, { key: caller.wholeKey(key) }, { timeoutMs: remaining().timeoutMs, revision });
+    readPage(caller.root, { key: caller.wholeKey(key) }, { ...shared, signal: undefined, revision });
   try {
     const { items } = await read(modRevision).catch((error: unknown) => {
       // If the revision was compacted, read the current one: a compaction keeps the latest version of each key.

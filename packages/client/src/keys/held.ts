@@ -5,7 +5,6 @@
 import { kvService, type TxnRequest, type TxnResponse } from '@quorate/protocol';
 import { type CallOptions, callNames } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
-import { timeLimitOf } from '../calls/prepared-call.ts';
 import { type NameList, OptionNames } from '../options/option-names.ts';
 import { describeType, QuorateError } from '../quorate-error.ts';
 import { type Comparison, isComparison } from './compare.ts';
@@ -55,22 +54,6 @@ export const writeOptions = new OptionNames<WriteOptions>(writeNames);
 /** Keeps only `timeoutMs`, `signal` and `held`, for passing on to an inner write. */
 export function toWriteOptions({ timeoutMs, signal, held }: WriteOptions): WriteOptions {
   return { ...(timeoutMs === undefined ? {} : { timeoutMs }), signal, ...(held && { held }) };
-}
-
-/**
- * Gives several requests one shared deadline. Call the returned function before each request to get the request's
- * options, in which `timeoutMs` is the time left until the deadline.
- */
-export function sharedLimit(
-  { settings }: Caller,
-  options: WriteOptions,
-): () => WriteOptions & { readonly timeoutMs: number } {
-  const { deadlineMs } = timeLimitOf(options, settings);
-  return () => ({
-    timeoutMs: Math.max(1, Math.ceil(deadlineMs - settings.clock.nowMs())),
-    signal: options.signal,
-    ...(options.held && { held: options.held }),
-  });
 }
 
 /**

@@ -2,10 +2,11 @@ import { leaseService, type RequestOp } from '@quorate/protocol';
 import type { Bytes } from '../bytes.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
+import { withSharedLimit } from '../calls/prepared-call.ts';
 import { Reservation } from '../calls/reservation.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { exists } from './compare.ts';
-import { sharedLimit, toWriteOptions, type WriteOptions } from './held.ts';
+import { toWriteOptions, type WriteOptions } from './held.ts';
 import { hasRevision, staleRevision } from './if-revision.ts';
 import { readPage } from './read-page.ts';
 import { createLease, readLeaseStatus } from './lease-calls.ts';
@@ -17,14 +18,14 @@ type WriteIfExists = (request: RequestOp['request'], options: WriteOptions) => P
 
 /** The remaining TTL of a key in whole seconds. Infinity if the key has no lease, and null if it does not exist. */
 export async function readTtl(caller: Caller, key: Bytes, options: CallOptions): Promise<number | null> {
-  const remaining = sharedLimit(caller, options);
+  const shared = withSharedLimit(toWriteOptions(options), caller.settings);
   for (let ended = 0n; ; ) {
-    const [entry] = (await readPage(caller, { key }, remaining())).items;
+    const [entry] = (await readPage(caller, { key }, shared)).items;
     if (entry === undefined) return null;
     if (entry.lease === 0n) return Infinity;
     // The key still has the lease that has ended, so the key is about to be deleted.
     if (entry.lease === ended) return 0;
-    const status = await readLeaseStatus(caller, entry.lease, remaining());
+    const status = await readLeaseStatus(caller, entry.lease, shared);
     if (status !== null) return status.remainingSeconds;
     // The lease has ended. Read the key again, because it may have moved to another lease.
     ended = entry.lease;
@@ -40,22 +41,22 @@ export async function changeTtl(
 ): Promise<boolean> {
   const { ifRevision } = options;
   const write: WriteIfExists = (request, limit) => putIfExists(caller, key, request, limit, ifRevision);
-  if (ttlSeconds === Infinity) return write(keepingValue(key, 0n), options);
+  if (ttlSeconds === Infinity) return write(keepingValue(key, 0n), toWriteOptions(options));
   const requestPutWithTtl = { ...toExpiringPut(key, '', ttlSeconds, {}), ignoreValue: true };
   const inOneWrite = (limit: WriteOptions): Promise<boolean> =>
     write({ $case: 'requestPutWithTtl', requestPutWithTtl }, limit);
   // A cluster that checks the write order can also grant a lease and keep the value in one write. etcd can do neither.
-  if (caller.sender.order.isChecked) return inOneWrite(options);
-  const remaining = sharedLimit(caller, options);
+  if (caller.sender.order.isChecked) return inOneWrite(toWriteOptions(options));
+  const shared = withSharedLimit(toWriteOptions(options), caller.settings);
   // The client's later writes to the key wait until all the following requests are done.
   using reservation = new Reservation(caller, [key]);
-  await reservation.reached(remaining());
-  const [entry] = (await readPage(caller, { key }, remaining())).items;
+  await reservation.reached(shared);
+  const [entry] = (await readPage(caller, { key }, shared)).items;
   // Return early only without a condition: it takes the write to report a lost `held` or a stale `ifRevision`.
   if (entry === undefined && !options.held && !ifRevision) return false;
   // Check again, because a new client learns the cluster version from its first answer.
-  if (caller.sender.order.isChecked) return await reservation.write(() => inOneWrite(remaining()), true);
-  return await moveToNewLease(caller, reservation, key, ttlSeconds, remaining, write);
+  if (caller.sender.order.isChecked) return await reservation.write(() => inOneWrite(shared), true);
+  return await moveToNewLease(caller, reservation, key, ttlSeconds, shared, write);
 }
 
 function keepingValue(key: Bytes, lease: bigint): RequestOp['request'] {
@@ -74,7 +75,7 @@ async function putIfExists(
   // but is ordered like any write.
   const change = ifRevision === 0 ? operation.delete(key) : { wire: { request }, isRead: false };
   const transaction = new Transaction(caller).if(condition).then(change);
-  const { succeeded } = await transaction.commit(toWriteOptions(options));
+  const { succeeded } = await transaction.commit(options);
   if (!succeeded && ifRevision !== undefined) throw staleRevision(ifRevision);
   return succeeded && ifRevision !== 0;
 }
@@ -88,16 +89,16 @@ async function moveToNewLease(
   reservation: Reservation,
   key: Bytes,
   ttlSeconds: number,
-  remaining: () => WriteOptions,
+  shared: WriteOptions,
   write: WriteIfExists,
 ): Promise<boolean> {
   const attach = (lease: bigint): Promise<boolean> =>
-    reservation.write(() => write(keepingValue(key, lease), remaining()));
+    reservation.write(() => write(keepingValue(key, lease), shared));
   // If the revocation fails, the empty lease expires.
   const discard = (ID: bigint): Promise<unknown> =>
-    Promise.allSettled([caller.write(leaseService.methods.leaseRevoke, { ID }, remaining())]);
+    Promise.allSettled([caller.write(leaseService.methods.leaseRevoke, { ID }, shared)]);
   for (;;) {
-    const { id } = await createLease(caller, { ...remaining(), ttlSeconds, forKeys: true });
+    const { id } = await createLease(caller, { ...shared, ttlSeconds, forKeys: true });
     try {
       if (await attach(id)) return true;
     } catch (error) {

@@ -2,7 +2,13 @@ import { grpcStatus } from '@quorate/grpc/client';
 import type { MemberCondition } from './connection.ts';
 import { type Outcome, QuorateError, type QuorateErrorCode } from '../quorate-error.ts';
 import { refusalMessage } from './refusal-message.ts';
-import { loginWanted, otherCluster, type TransportFailure, wantsLogin } from './transport-failure.ts';
+import {
+  lateConnection,
+  loginWanted,
+  otherCluster,
+  type TransportFailure,
+  wantsLogin,
+} from './transport-failure.ts';
 
 /**
  * Says when a call may be retried:
@@ -213,6 +219,12 @@ export function judgeFailure(
           text.startsWith(protectedMode) ? { ...details, hint: protectedModeHint } : details,
         );
   return { error, advice: adviceFor(code, failure) };
+}
+
+/** Whether the time of an attempt has run out, by the client's timer or by the member's. */
+export function isTimeout(failure: TransportFailure): boolean {
+  const text = failure.details.replace(/^etcdserver: /, '');
+  return failure === lateConnection || codeOf(failure, text, 0) === 'deadline-exceeded';
 }
 
 /** Whether a member refused a stream because too many are open. */

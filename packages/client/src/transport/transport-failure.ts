@@ -46,6 +46,9 @@ export function unsent({ reason, code }: ConnectionProblem): TransportFailure {
   return { ...failure, neverSent: true, connectionCode: code };
 }
 
+/** The failure of a request whose time to connect has run out. */
+export const lateConnection = unsent({ reason: 'no connection in time', code: 'unavailable' });
+
 /** Builds a `TransportFailure` from a member's error response to one request on the shared `OperationStream`. */
 export function refusalOf({
   code: grpcCode,
