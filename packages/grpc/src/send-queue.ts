@@ -42,6 +42,11 @@ export class SendQueue {
     this.#push(this.#flushes, flush);
   }
 
+  /** Grants an early run, for a request that must not wait for the program's next step. */
+  hurry(): void {
+    this.#saved ||= 1;
+  }
+
   #push(list: Waiting[], send: () => void): void {
     list.push({ send, context: new AsyncResource('QuorateSend') });
     if (this.#due === 'never') this.#schedule();

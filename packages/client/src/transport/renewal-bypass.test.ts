@@ -3,8 +3,11 @@ import { once } from 'node:events';
 import { createServer, type Http2Session } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { sendQueue } from '@quorate/grpc/send-queue';
 import { LeaseKeepAliveResponse } from '@quorate/protocol';
 import { QuorateClient } from '../quorate-client.ts';
+import { RenewalBypass } from './renewal-bypass.ts';
 
 test('a renewal passes a full queue and a clogged connection, and its own connection ends', async (context) => {
   const body = LeaseKeepAliveResponse.encode(LeaseKeepAliveResponse.create({ ID: 1n, TTL: 60 })).finish();
@@ -41,4 +44,18 @@ test('a renewal passes a full queue and a clogged connection, and its own connec
   await closed.promise;
   await client.close();
   await bulk;
+});
+
+test('a renewal leaves before the next step of the program, also when no early run is left', async () => {
+  const order = [];
+  const main = {
+    askAlone: () =>
+      new Promise((resolve) => sendQueue.addFlush(() => resolve({ ok: order.push('sent') > 0 }))),
+  };
+  const bypass = new RenewalBypass(() => assert.fail('no second connection is needed'));
+  const step = setImmediate().then(() => order.push('step'));
+  // Each round is like the timer of one lease, and comes in a callback of the same iteration.
+  for (let lease = 0; lease < 100; lease += 1) await bypass.ask(main, { timeoutMs: 60_000 }, null);
+  await step;
+  assert.equal(order.indexOf('step'), 100);
 });

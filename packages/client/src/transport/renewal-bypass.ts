@@ -1,3 +1,4 @@
+import { sendQueue } from '@quorate/grpc/send-queue';
 import { setAnswerTimer, systemClock } from '../clock.ts';
 import type { UnaryAttempt, UnaryResult } from './connection.ts';
 import type { Http2Connection } from './http2-connection.ts';
@@ -31,6 +32,8 @@ export class RenewalBypass {
   async ask(main: Http2Connection, attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
     const { promise, resolve, reject } = Promise.withResolvers<UnaryResult>();
     const { trafficBytes } = main;
+    // After a block, the renewals of all leases are due at once, and would use up the early runs.
+    sendQueue.hurry();
     main.askAlone(attempt, token).then((result) => {
       if (result.ok) this.#arrivedBytes.set(main, trafficBytes);
       resolve(result);
