@@ -1,13 +1,10 @@
 import { QuorateError } from '@quorate/client';
 
-/** A change of the store's namespace. */
-type Renaming = { readonly current: string; readonly wanted: string; readonly undo: () => void };
-
 /**
  * Counts the Keyvs that use one store, and refuses those that would mix their entries. A Keyv does not identify itself,
  * so it is recognized by the steps with which it takes a store:
  *
- * - Keyv 5 sets `namespace`, and reads `opts`. Its call of `on` proves nothing, because a program may make the same.
+ * - Keyv 5 calls `on` with a listener that emits the error again, and sets `namespace`.
  * - Keyv 6 reads `capabilities`, calls `on`, and sets `namespace` only if it has one.
  *
  * The empty text stands for no namespace.
@@ -17,7 +14,7 @@ export class KeyvUsers {
   #named = 0;
   /** The Keyvs of version 6 that have not. */
   #unnamed = 0;
-  #lastStep: 'capabilities' | Renaming | null = null;
+  #lastStep: 'capabilities' | 'on' | null = null;
 
   /** `changesLayout` is true if no Keyv 6 has had the store yet. */
   askCapabilities(changesLayout: boolean): void {
@@ -26,33 +23,21 @@ export class KeyvUsers {
   }
 
   /** A program may also call `on`, so that alone counts no Keyv. */
-  listen(): void {
-    if (this.#lastStep === 'capabilities') this.#unnamed += 1;
-    this.#lastStep = null;
+  listen(listener: unknown): void {
+    const isKeyv6 = this.#lastStep === 'capabilities';
+    if (isKeyv6) this.#unnamed += 1;
+    this.#lastStep = !isKeyv6 && /\.emit\(.error.,/.test(String(listener)) ? 'on' : null;
   }
 
   /** Throws if the namespace would change for another Keyv too. */
-  name(renaming: Renaming): void {
-    const { current, wanted } = renaming;
-    const isNew = this.#unnamed > 0;
+  name(current: string, wanted: string): void {
+    const isKeyv5 = this.#lastStep === 'on';
+    const isNew = isKeyv5 || this.#unnamed > 0;
     this.#lastStep = null;
-    this.#unnamed = Math.max(0, this.#unnamed - 1);
+    if (isNew && !isKeyv5) this.#unnamed -= 1;
     const others = this.#named + this.#unnamed - (isNew ? 0 : 1);
-    if (others > 0 && wanted !== current) throw mixed(current, wanted);
+    if (others > 0 && wanted !== current) throw mixed(current, wanted, isKeyv5 ? listenerNote : '');
     if (isNew) this.#named += 1;
-    this.#lastStep = renaming;
-  }
-
-  /** Only this step shows that a new Keyv 5 has set the namespace. If that changed it for another Keyv, undoes it and throws. */
-  askOptions(): void {
-    const step = this.#lastStep;
-    this.#lastStep = null;
-    if (step === null || step === 'capabilities') return;
-    if (this.#named > 0 && step.wanted !== step.current) {
-      step.undo();
-      throw mixed(step.current, step.wanted);
-    }
-    this.#named += 1;
   }
 
   /**
@@ -60,16 +45,17 @@ export class KeyvUsers {
    * are refused instead. These are the calls of all Keyvs, because a call does not say which one has made it.
    */
   checkCall(current: string): void {
-    this.#lastStep = null;
     if (this.#unnamed > 0 && current !== '') throw mixed(current, '');
   }
 }
 
-function mixed(current: string, wanted: string): QuorateError {
+const listenerNote = " (a listener of the store that emits 'error' again counts as a Keyv)";
+
+function mixed(current: string, wanted: string, note = ''): QuorateError {
   const [one, other] = [current, wanted].map((name) =>
     name === '' ? 'no namespace' : `the namespace ${JSON.stringify(name)}`,
   );
-  return refusal(`a Keyv with ${one} and one with ${other} would mix their entries in one store`);
+  return refusal(`a Keyv with ${one} and one with ${other} would mix their entries in one store${note}`);
 }
 
 function refusal(problem: string): QuorateError {

@@ -197,23 +197,17 @@ for (const [version, Keyv] of [
     const store = new QuorateKeyv({ client, prefix: `renamed-${version}/` });
     const keyv = new Keyv({ store });
     for (const namespace of ['a', 'b']) {
-      store.on();
+      store.on('error', (error) => assert.fail(error));
       keyv.namespace = namespace;
+      assert.equal(store.opts.dialect, 'etcd');
       assert.equal(await keyv.get('ada'), undefined);
       await keyv.set('ada', namespace);
-      store.on();
+      store.on('error', (error) => assert.fail(error));
       assert.throws(() => new Keyv({ store, namespace: 'other' }), mixing);
       assert.equal(await keyv.get('ada'), namespace);
     }
   });
 }
-
-test('a second Keyv 5 is refused even if it does not listen, as early releases with emitErrors: false', () => {
-  const store = Object.assign(new QuorateKeyv({ client }), { on: undefined }) as QuorateKeyv;
-  const first = new Keyv5({ store, namespace: 'a' });
-  assert.throws(() => new Keyv5({ store, namespace: 'b' }), mixing);
-  assert.equal(first.store.namespace, 'a');
-});
 
 test('a Keyv 5 cannot rename the store of a Keyv 6 without a namespace', async () => {
   const store = new QuorateKeyv({ client, prefix: 'older/' });

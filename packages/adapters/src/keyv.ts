@@ -27,6 +27,8 @@ type Entry = {
  * is configured otherwise.
  */
 export class QuorateKeyv {
+  /** Keyv 5 offers `iterator()` only for the databases that it knows, and this one has the API of etcd. */
+  readonly opts = { dialect: 'etcd', url: '' };
   readonly #options: AdapterOptions;
   #namespace: string | undefined;
   #opened: KeySpace | Keyv6Space;
@@ -49,7 +51,8 @@ export class QuorateKeyv {
     this.#users.askCapabilities(this.#ownNamespace === undefined);
     if (this.#ownNamespace !== undefined) return undefined;
     this.#ownNamespace = this.#namespace ?? '';
-    this.#use(undefined);
+    this.#namespace = undefined;
+    this.#opened = this.#open();
     Object.assign(this, {
       has: async (key: string) => (await this.get(key)) !== undefined,
       hasMany: async (keys: readonly string[]) =>
@@ -58,25 +61,19 @@ export class QuorateKeyv {
     return undefined;
   }
 
-  /** Keyv 5 offers `iterator()` only for the databases that it knows, and this one has the API of etcd. */
-  get opts(): { dialect: string; url: string } {
-    this.#users.askOptions();
-    return { dialect: 'etcd', url: '' };
-  }
-
   get namespace(): string | undefined {
     return this.#namespace;
   }
 
   set namespace(namespace: string | undefined) {
-    const current = this.#namespace;
-    this.#users.name({ current: current ?? '', wanted: namespace ?? '', undo: () => this.#use(current) });
-    this.#use(namespace);
+    this.#users.name(this.#namespace ?? '', namespace ?? '');
+    this.#namespace = namespace;
+    this.#opened = this.#open();
   }
 
   /** Part of Keyv's interface. This store has no events: calls reject with a `QuorateError`. */
-  on(): this {
-    this.#users.listen();
+  on(_event?: string, listener?: (error: never) => void): this {
+    this.#users.listen(listener);
     return this;
   }
 
@@ -125,11 +122,6 @@ export class QuorateKeyv {
   get #space(): KeySpace | Keyv6Space {
     this.#users.checkCall(this.#namespace ?? '');
     return this.#opened;
-  }
-
-  #use(namespace: string | undefined): void {
-    this.#namespace = namespace;
-    this.#opened = this.#open();
   }
 
   #open(): KeySpace | Keyv6Space {
