@@ -30,7 +30,10 @@ export function parseProfile(
   wanted: string | undefined,
   kind: 'credentials' | 'configuration' = 'credentials',
 ): Profile {
-  const sections = parseCsv(text, source) ?? parseSections(text, source);
+  // The other profiles of a configuration may be for other programs, so their mistakes must not stop a backup.
+  const matters = (section: string): boolean =>
+    kind === 'credentials' || ['', wanted ?? 'default'].includes(section) || section.startsWith('services ');
+  const sections = parseCsv(text, source) ?? parseSections(text, source, matters);
   const chosen = kind === 'credentials' ? chooseProfile(sections, source, wanted) : (wanted ?? 'default');
   const own = sections.get(chosen);
   // Keys of different profiles must not mix.
@@ -56,7 +59,7 @@ function chooseProfile(sections: Sections, source: string, wanted: string | unde
 }
 
 /** Lines before the first heading belong to the section with the empty name. */
-function parseSections(text: string, source: string): Sections {
+function parseSections(text: string, source: string, matters: (section: string) => boolean): Sections {
   const sections: Sections = new Map();
   let section = '';
   // AWS indents the settings for one service below a line such as `s3 =`.
@@ -70,6 +73,7 @@ function parseSections(text: string, source: string): Sections {
       section = sectionOf(whole.trim(), `line ${index + 1} of ${source}`);
       continue;
     }
+    if (!matters(section)) continue;
     const assignment = line.replace(/^(?:export\s+|set\s+|\$env:)/i, '');
     const [, written, rest = ''] = /^([\w.-]+)\s*[=:](.*)$/.exec(assignment) ?? [];
     if (written === undefined) {

@@ -118,6 +118,12 @@ test('a heading names the profile that botocore reads from it', () => {
   assert.equal(parseProfile('[DEFAULT]\nregion = all\n[b]\n', 'f', 'b').get('AWS_REGION'), 'all');
 });
 
+test('in a configuration, only the settings of the chosen profile can be refused', () => {
+  const text = '[default]\nregion = own\n[x]\nendpoint_url = a\n[profile x]\nendpoint_url = b\n';
+  assert.equal(parseProfile(text, 'f', undefined, 'configuration').get('AWS_REGION'), 'own');
+  assert.throws(() => parseProfile(text, 'f', 'x', 'configuration'), /second endpoint_url in line 6/);
+});
+
 test("another service's endpoint is not that of S3", () => {
   const services = ['s3_control', 'sso_oidc', 's3'].map((name) => `${name} =\n  endpoint_url = ${name}\n`);
   const profile = parseProfile(`[b]\nservices = a\n[services "a"]#\n${services.join('')}`, 'f', 'b');
