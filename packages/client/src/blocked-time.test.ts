@@ -31,11 +31,11 @@ test('only the part of a block after the start counts, and it must be more than 
   );
 });
 
-test('long steps add up, and short steps are no block', async (context) => {
+test('long steps add up, and steps that are short for the call do not', async (context) => {
   const { blocked, step } = scripted(context);
   for (let count = 0; count < 4; count += 1) await step(100);
   assert.equal(blocked.isMostOfTimeSince(0), true);
-  for (let count = 0; count < 4; count += 1) await step(19);
+  for (let count = 0; count < 12; count += 1) await step(40);
   assert.equal(blocked.isMostOfTimeSince(400), false);
 });
 
@@ -69,6 +69,11 @@ async function start(context, options = {}) {
   return { client, cluster, blamed: blamed.mock };
 }
 
+/** The members still answer probes. */
+function failCalls({ members }, fault) {
+  for (const member of members) member.faults.push(...Array(100).fill(fault));
+}
+
 const limit = { timeoutMs: 100 };
 /** If a timer is a little early, the call spends its last millisecond on connecting to another member. */
 const late = { message: /no answer|in time|timed out/ };
@@ -84,7 +89,9 @@ for (const [name, call] of Object.entries(calls)) {
     test(`a ${name} that times out in a block leaves the client with its member (hedging: ${hedging})`, async (context) => {
       const { client, cluster, blamed } = await start(context, { hedging });
       await client.put('key', 'value');
-      for (const member of cluster.members) member.always = hang;
+      failCalls(cluster, hang);
+      // The timer that records blocks stops meanwhile, so the call must start it.
+      await pause(30);
       const failed = assert.rejects(call(client), late);
       block(300);
       await failed;
@@ -97,8 +104,7 @@ test("the member's own answer that the rest of the time has run out does not cou
   const { client, cluster, blamed } = await start(context);
   await client.put('key', 'value');
   const details = 'etcdserver: request timed out';
-  for (const member of cluster.members)
-    member.always = { kind: 'status', code: grpcStatus.unavailable, details };
+  failCalls(cluster, { kind: 'status', code: grpcStatus.unavailable, details });
   const failed = assert.rejects(client.rangePage({ prefix: 'key' }, { timeoutMs: 600 }), late);
   block(400);
   await failed;
@@ -118,17 +124,15 @@ test('a block before the last request of a call counts for that request', async 
   const { id } = await client.createLease({ ttlSeconds: 600 });
   await client.put('key', 'value', { lease: id });
   const member = cluster.member(0);
-  for (const each of cluster.members) {
-    each.faultyMethods = new Set(['Range', 'LeaseTimeToLive']);
-    each.always = hang;
-  }
+  for (const each of cluster.members) each.faultyMethods = new Set(['Range', 'LeaseTimeToLive']);
+  failCalls(cluster, hang);
   // The member blocks the process just before it answers the first request. On a slow machine, that request times out.
-  for (member.calls.length = 0; !member.calls.includes('LeaseTimeToLive'); ) {
+  for (let ms = 700; !member.calls.includes('LeaseTimeToLive'); ms *= 2) {
     blamed.resetCalls();
     // biome-ignore lint/suspicious/noThenProperty: the block must begin when the member awaits it
-    const until = { then: (resolve) => resolve(block(700)) };
-    member.faults.splice(0, 1, { kind: 'wait', until });
-    await assert.rejects(client.ttl('key', { timeoutMs: 1_000 }), late);
+    const until = { then: (resolve) => resolve(block(ms)) };
+    member.faults.unshift({ kind: 'wait', until });
+    await assert.rejects(client.ttl('key', { timeoutMs: (ms / 7) * 10 }), late);
   }
   assert.equal(blamed.callCount(), 0);
 });
@@ -136,11 +140,28 @@ test('a block before the last request of a call counts for that request', async 
 test('a timeout after a block counts against the member', async (context) => {
   const { client, cluster, blamed } = await start(context);
   await client.put('key', 'value');
-  for (const member of cluster.members) member.always = hang;
+  failCalls(cluster, hang);
   // An overloaded machine blocks the process too, and then the call is made again.
-  for (let tries = 0; tries < 20 && blamed.callCount() === 0; tries += 1) {
+  let isBlamedAtOnce = false;
+  for (let tries = 0; tries < 20 && !isBlamedAtOnce; tries += 1) {
     block(300);
+    const timeouts = context.mock.method(HealthTracker.prototype, 'reportTimeout').mock;
+    blamed.resetCalls();
     await assert.rejects(client.get('key', limit), late);
+    isBlamedAtOnce = blamed.callCount() === timeouts.callCount();
+    timeouts.restore();
   }
-  assert.equal(blamed.calls[0].arguments[0].endpoint.address, cluster.member(0).endpoint);
+  assert.equal(isBlamedAtOnce, true);
+});
+
+test('a process whose calls are all blocked leaves a hung member', async (context) => {
+  const { client, cluster } = await start(context);
+  await client.put('key', 'value');
+  cluster.member(0).always = hang;
+  const failed = Promise.allSettled([client.get('key', limit)]);
+  block(300);
+  await failed;
+  const blamed = Promise.withResolvers();
+  context.mock.method(HealthTracker.prototype, 'reportUnavailable', blamed.resolve);
+  assert.equal((await blamed.promise).endpoint.address, cluster.member(0).endpoint);
 });

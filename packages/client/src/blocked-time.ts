@@ -32,11 +32,16 @@ export class BlockedTime {
     };
   }
 
-  /** Whether the event loop was blocked for more than half of the time since `startMs`. */
+  /**
+   * Whether the event loop was blocked for more than half of the time since `startMs`. Steps below a tenth of
+   * that time do not count, because they leave enough iterations for any request.
+   */
   isMostOfTimeSince(startMs: number): boolean {
     const nowMs = this.#recordBlock();
     let blockedMs = 0;
-    for (const { fromMs, toMs } of this.#blocks) blockedMs += Math.max(0, toMs - Math.max(fromMs, startMs));
+    for (const { fromMs, toMs } of this.#blocks) {
+      if (toMs - fromMs >= (nowMs - startMs) / 10) blockedMs += Math.max(0, toMs - Math.max(fromMs, startMs));
+    }
     return blockedMs > (nowMs - startMs) / 2;
   }
 

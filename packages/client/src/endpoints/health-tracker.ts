@@ -1,10 +1,13 @@
 import { grpcStatus } from '@quorate/grpc/client';
-import { type Clock, wasMostlyBlocked } from '../clock.ts';
+import { sendQueue } from '@quorate/grpc/send-queue';
+import { type Clock, defer, wasMostlyBlocked } from '../clock.ts';
+import { inBackground } from '../diagnostics/call-context.ts';
 import { type CallFailure, isTimeout } from '../transport/call-failure.ts';
 import type { TransportFailure } from '../transport/transport-failure.ts';
 import type { Discovery } from './discovery.ts';
 import type { EndpointSet, Route } from './endpoint-set.ts';
 import type { LeaderTracker } from './leader-tracker.ts';
+import { probe } from './probe.ts';
 import type { RouteRepair } from './route-repair.ts';
 import type { Sendable } from './sendable.ts';
 
@@ -18,6 +21,7 @@ export class HealthTracker {
   readonly #repair: RouteRepair;
   readonly #discovery: Discovery;
   readonly #clock: Clock;
+  readonly #probed = new Set<Route>();
   #loginRoute: Route | null = null;
 
   constructor(
@@ -64,10 +68,12 @@ export class HealthTracker {
 
   /**
    * A call that began at `startMs` got no connection or no answer in time. That says nothing about the member if this
-   * process was blocked for most of that time, and a needless change of member could cost a lock.
+   * process was blocked for most of that time, and a needless change of member could cost a lock. A probe decides then.
    */
   reportTimeout(route: Route, startMs: number): void {
     if (!wasMostlyBlocked(this.#clock, startMs)) this.reportUnavailable(route);
+    else if (route.connection.isReady && !this.#probed.has(route))
+      void inBackground('connection', () => this.#probe(route));
   }
 
   /** A call cannot use the route, as when its member neither accepts a token nor issues one. */
@@ -97,6 +103,16 @@ export class HealthTracker {
     const route = this.#loginRoute;
     this.#loginRoute = null;
     return route;
+  }
+
+  /** The probe leaves at once from a callback of its own, and takes one round trip, so no block can make it late. */
+  async #probe(route: Route): Promise<void> {
+    this.#probed.add(route);
+    await new Promise<void>((resolve) => defer(this.#clock, resolve));
+    sendQueue.hurry();
+    const found = await probe(route.connection, this.#repair.probedKey);
+    this.#probed.delete(route);
+    if (found === 'fails' && route.connection.isReady) this.reportUnavailable(route);
   }
 
   /** Looks for a better connection than this one, and for new endpoints. */
