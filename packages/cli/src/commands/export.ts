@@ -120,8 +120,9 @@ export function addImport(program: Command, cli: Invocation): void {
   );
 }
 
-/** On a large host, V8 would let garbage grow to several times what the command holds. */
-function keepHeapSmall({ environment }: Context): void {
+/** On a large host, V8 would let garbage grow to several times what the command holds. A shell's heap stays as it is. */
+function keepHeapSmall({ environment, signal }: Context): void {
+  if (signal !== undefined) return;
   const memoryBytes = 512 * 1024 ** 2;
   limitYoungGeneration([...process.execArgv, environment['NODE_OPTIONS'] ?? ''], memoryBytes);
   letHeapGrow(memoryBytes);
