@@ -3,7 +3,7 @@ import type { Stats } from 'node:fs';
 import { type FileHandle, open, stat, statfs, unlink } from 'node:fs/promises';
 import { tmpdir, totalmem } from 'node:os';
 import { join, resolve } from 'node:path';
-import { toSpace } from '@quorate/kv';
+import { toSpace } from '@quorate/protocol/runtime';
 import { chunksOf } from '../byte-source.ts';
 import { CliError } from '../cli-error.ts';
 import type { Context } from '../context.ts';

@@ -1,6 +1,6 @@
-import { closeSync, constants, fsyncSync, mkdirSync, openSync, type StatsFs, statfsSync } from 'node:fs';
+import { closeSync, constants, fsyncSync, mkdirSync, openSync, statfsSync } from 'node:fs';
 import path from 'node:path';
-import { openFile } from '@quorate/protocol/runtime';
+import { openFile, toSpace } from '@quorate/protocol/runtime';
 import { codeOf, messageOf } from '@quorate/protocol/realms';
 import { diskFull, EngineError } from './engine-error.ts';
 
@@ -92,24 +92,6 @@ function createDirectory(directory: string, owner: FileOwner | null): string | n
   } catch (error) {
     throw fileSystemError(error, directory);
   }
-}
-
-/** The space on the disk of a directory. */
-export type Space = { readonly freeBytes: number; readonly sizeBytes: number };
-
-/** The result of `statfs`. Node.js 22 and early versions of 24 have no `frsize`. */
-type BlockCounts = Pick<StatsFs, 'bavail' | 'blocks' | 'bsize'> & { readonly frsize?: number };
-
-/**
- * Blocks are counted in units of `frsize`. `bsize` is the preferred I/O size: the same on most file systems, but 256
- * times as large on a directory that Docker Desktop shares.
- *
- * Null if the file system reports no size, as ramfs and some FUSE mounts do. Their zero free blocks do not mean a full disk.
- */
-export function toSpace({ bavail, blocks, bsize, frsize = 0 }: BlockCounts): Space | null {
-  if (blocks === 0) return null;
-  const blockBytes = frsize > 0 ? frsize : bsize;
-  return { freeBytes: bavail * blockBytes, sizeBytes: blocks * blockBytes };
 }
 
 /** The space that is left on the file system of a directory, or Infinity if it reports no size. Throws an error of node:fs. */

@@ -1,5 +1,5 @@
 import { statfs } from 'node:fs/promises';
-import { type Space, toSpace } from '@quorate/kv';
+import { type Space, toSpace } from '@quorate/protocol/runtime';
 
 /** Null if the file system does not report its space. */
 export async function readSpace(directory: string): Promise<Space | null> {

@@ -1,6 +1,6 @@
 import { statfs } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
-import { toSpace } from '@quorate/kv';
+import { toSpace } from '@quorate/protocol/runtime';
 import type { diagnostics } from '@quorate/protocol';
 import { messageOf } from '@quorate/protocol/realms';
 import { type FileSystem, StorageError, toStorageError } from '@quorate/storage';

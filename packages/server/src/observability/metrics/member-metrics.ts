@@ -6,7 +6,8 @@ import {
   type MethodCount,
   runningOf,
 } from '@quorate/api';
-import type { Space, Store } from '@quorate/kv';
+import type { Store } from '@quorate/kv';
+import type { Space } from '@quorate/protocol/runtime';
 import { formatMemberId, isVoter } from '@quorate/raft';
 import type { Replica } from '@quorate/replica';
 import type { PeerConnection } from '../../network/peer/tcp-peer-transport.ts';

@@ -1,4 +1,5 @@
-import type { Space, Store } from '@quorate/kv';
+import type { Store } from '@quorate/kv';
+import type { Space } from '@quorate/protocol/runtime';
 import type { MemberState, Settings } from '@quorate/protocol';
 import type { Replica, ReportSource } from '@quorate/replica';
 import type { Expiry } from '../../network/tls/credentials.ts';
