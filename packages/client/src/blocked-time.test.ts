@@ -82,6 +82,8 @@ const calls = {
   get: (client) => client.get('key', limit),
   put: (client) => client.put('key', 'value', limit),
   range: (client) => client.rangePage({ prefix: 'key' }, limit),
+  // This call awaits its turn before it sends anything.
+  'change of a TTL': (client) => client.expire('key', 60, limit),
 };
 
 for (const [name, call] of Object.entries(calls)) {
@@ -129,9 +131,12 @@ test('a block before the last request of a call counts for that request', async 
   // The member blocks the process just before it answers the first request. On a slow machine, that request times out.
   for (let ms = 700; !member.calls.includes('LeaseTimeToLive'); ms *= 2) {
     blamed.resetCalls();
-    // biome-ignore lint/suspicious/noThenProperty: the block must begin when the member awaits it
-    const until = { then: (resolve) => resolve(block(ms)) };
-    member.faults.unshift({ kind: 'wait', until });
+    member.faults.unshift({
+      kind: 'wait',
+      get until() {
+        return block(ms);
+      },
+    });
     await assert.rejects(client.ttl('key', { timeoutMs: (ms / 7) * 10 }), late);
   }
   assert.equal(blamed.callCount(), 0);
