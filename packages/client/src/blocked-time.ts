@@ -1,5 +1,6 @@
 import { performance } from 'node:perf_hooks';
 import { clearInterval, setInterval } from 'node:timers';
+import { inBackground } from './diagnostics/call-context.ts';
 
 /** A tick that is late by less than this interval is no block, so a process that is busy in short steps has none. */
 const tickMs = 10;
@@ -18,7 +19,8 @@ export class BlockedTime {
   watch(): void {
     if (this.#timer !== null) return;
     this.#dueMs = performance.now() + tickMs;
-    this.#timer = setInterval(() => this.#tick(), tickMs).unref();
+    // The timer outlives the call that starts it, and must not keep that call's span alive.
+    this.#timer = inBackground('connection', () => setInterval(() => this.#tick(), tickMs).unref());
   }
 
   /** Keeps the timer running until the returned function is first called. */
