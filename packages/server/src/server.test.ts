@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { get as getPlain, type IncomingMessage } from 'node:http';
 import { get as getSecure } from 'node:https';
 import { createServer } from 'node:net';
@@ -464,13 +465,10 @@ test('a damaged engine file is quarantined, and the log restores its content', a
   await second.close();
 });
 
-/** Overwrites all of a file but its beginning, which says what kind of file it is. */
-async function damage(path: string): Promise<void> {
-  const intactBytes = 32 * 1024;
-  const file = await open(path, 'r+');
-  const { size } = await file.stat();
-  if (size > intactBytes) await file.write(Buffer.alloc(size - intactBytes, 0x5a), 0, null, intactBytes);
-  await file.close();
+/** Overwrites all of a file but its header. It is synchronous, so that no repair begins between two files. */
+function damage(path: string): void {
+  const bytes = readFileSync(path);
+  writeFileSync(path, bytes.fill(0x5a, Math.min(32 * 1024, bytes.length)), { flag: 'r+' });
 }
 
 test('a repair keeps the members that were added after a start with force-new-cluster', async () => {
@@ -485,7 +483,7 @@ test('a repair keeps the members that were added after a start with force-new-cl
   for (const key of keys) await put(client, key, 'x'.repeat(1024 * 1024));
   await client.cluster.memberAdd(MemberAddRequest.create({ peerURLs: ['http://127.0.0.1:1'] }));
   const { clusterId } = server.status();
-  for (const name of ['store.sqlite', 'store.sqlite-wal']) await damage(join(directory, 'state', name));
+  for (const name of ['store.sqlite', 'store.sqlite-wal']) damage(join(directory, 'state', name));
   await Promise.allSettled(keys.map(async (key) => get(client, key)));
   await until('the member runs again', () => logger.count(' in cluster ') === 2);
   assert.equal(server.status().configuration.addresses.length, 2);
