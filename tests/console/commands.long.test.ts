@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { shellWord } from '@quorate/text/findings';
+import { shellWord } from '@quorate/text';
 import type { Locator, Page } from 'playwright-core';
 import { RunningCommand } from '../compatibility/harness/running-command.ts';
 import { noBrowser } from '../system/harness/chromium.ts';

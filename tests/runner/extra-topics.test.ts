@@ -31,6 +31,7 @@ test('a change calls for the topics that it can break', () => {
     ['packages/kv/src/apply/command-answer.ts', ['judges']],
     ['packages/api/src/watch/bookmark-timer.ts', ['judges']],
     ['packages/server/src/fronts/gateway/answer-writer.ts', ['browser']],
+    ['packages/admin/src/findings/settings.ts', ['browser']],
     ['packages/text/src/advice-terms.ts', ['browser']],
     ['packages/replica/src/driver/driver.ts', []],
   ]) {

@@ -138,7 +138,7 @@ export const extraTopics: readonly ExtraTopic[] = [
     name: 'browser',
     tests: ['tests/{console,playground}/*.test.ts', 'tests/system/documentation-site.long.test.ts'],
     sources: [
-      'packages/{console,playground,text}/**',
+      'packages/{admin,console,playground,text}/**',
       'packages/api/src/{browse,reports}/**',
       'packages/adapters/src/bullmq/store/layout.ts',
       'packages/server/src/fronts/{http,gateway}/**',

@@ -1,4 +1,4 @@
-import { shellWord } from './findings/shell-word.ts';
+import { shellWord } from './shell-word.ts';
 
 /** What the command and the library say differently. Options have the names of their flags, and ids are hexadecimal. */
 export type Term =

@@ -16,3 +16,5 @@ export { editDistance } from './edit-distance.ts';
 export { MalformedValue } from './malformed-value.ts';
 export { describeUsage, shortName, sizeText } from './usage-text.ts';
 export { formatDate } from './format-date.ts';
+export { isNamedAfterLease } from './lease-key.ts';
+export { shellWord } from './shell-word.ts';

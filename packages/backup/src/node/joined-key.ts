@@ -1,4 +1,4 @@
-import { shellWord } from '@quorate/text/findings';
+import { shellWord } from '@quorate/text';
 import { BackupError } from '../format/backup-error.ts';
 import { type Bucket, BucketError } from '../format/bucket.ts';
 import { chainStartMs } from '../format/object-name.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { after, test } from 'node:test';
 import type { KeyValue } from '@quorate/client';
-import { ExpiryReader } from '@quorate/text/transfer';
+import { ExpiryReader } from '@quorate/admin/transfer';
 import { openMember } from 'quorate';
 import { type CommandResult, runCommand } from '../testing/run-command.ts';
 import { KeyImport } from '../export/key-import.ts';

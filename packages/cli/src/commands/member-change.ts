@@ -1,5 +1,6 @@
 import type { CallOptions, ClusterMember, QuorateClient } from '@quorate/client';
-import { parseMemberUrl, planStart, type Setting, shellWord } from '@quorate/text/findings';
+import { parseMemberUrl, planStart, type Setting } from '@quorate/admin/findings';
+import { shellWord } from '@quorate/text';
 import type { Command } from 'commander';
 import { CliError, messageOf, refuseEmpty, usageError } from '../cli-error.ts';
 import { type ConnectionOptions, withConnection } from '../connection/connection.ts';

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type QuorateClient, QuorateError, type Quota } from '@quorate/client';
 import { quotaPrefixMaxBytes } from '@quorate/protocol';
 import { byteSize, MalformedValue } from '@quorate/server/configuration';
-import { quotaState } from '@quorate/text/findings';
+import { quotaState } from '@quorate/admin/findings';
 import { printable } from '@quorate/text/printable';
 import type { Command } from 'commander';
 import { refuseEmpty, usageError } from '../cli-error.ts';

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { shellWord } from '@quorate/text/findings';
+import { shellWord } from '@quorate/text';
 import { describeBump, forceNewCluster, type LostQuorum } from '@quorate/server';
 import { HostAwareFileSystem } from '@quorate/server/directory-host';
 import type { Command } from 'commander';

@@ -1,6 +1,6 @@
 import type { Quota, Usage, UsageSum } from '@quorate/client';
 import { quotaId } from '@quorate/server/quota-id';
-import { quotaState } from '@quorate/text/findings';
+import { quotaState } from '@quorate/admin/findings';
 import { printable } from '@quorate/text/printable';
 import { shortName } from '@quorate/text';
 import type { Command } from 'commander';

@@ -1,6 +1,6 @@
 import { type CallOptions, type QuorateClient, QuorateError } from '@quorate/client';
 import { readClusterReport } from '@quorate/client/reports';
-import { majorityTimeMs } from '@quorate/text/transfer';
+import { majorityTimeMs } from '@quorate/admin/transfer';
 
 /** The wall-clock time of a cluster, so that a wrong clock of this host does no harm. etcd tells none, and gets that of this host. */
 export class ClusterClock {

@@ -1,5 +1,5 @@
 import { type Bytes, type CallOptions, type QuorateClient, QuorateError, type Quota } from '@quorate/client';
-import { quotasAround } from '@quorate/text/findings';
+import { quotasAround } from '@quorate/admin/findings';
 
 const latin1 = (bytes: Bytes): string => Buffer.from(bytes).toString('latin1');
 

@@ -1,4 +1,4 @@
-import { settingDifferences } from '@quorate/text/findings';
+import { settingDifferences } from '@quorate/admin/findings';
 import { Check, type ExaminedMember, type Finding } from './examination.ts';
 
 /** Compares the options that matter for security, backups and limits. */

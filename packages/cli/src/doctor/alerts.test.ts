@@ -166,7 +166,7 @@ test('every failure of doctor has an alert, which the tests of the rules make fi
   const files = [
     ...readdirSync(join(root, folder)).map((name) => `${folder}/${name}`),
     'packages/cli/src/commands/doctor.ts',
-    'packages/text/src/findings/backup-findings.ts',
+    'packages/admin/src/findings/backup-findings.ts',
   ].filter((file) => !file.endsWith('.test.ts'));
   // Every severity that is not literally `ok` or `warning` counts.
   const mayFail = /(\.found\(|(?<!readonly |found\()\b(level|severity):)(?!\s*'(ok|warning)',)/g;

@@ -1,5 +1,6 @@
 import type { Alarm } from '@quorate/client';
-import { alarmAdvice, backupFindings, silentAlarmAdvice } from '@quorate/text/findings';
+import { backupFindings } from '@quorate/admin/findings';
+import { alarmAdvice, silentAlarmAdvice } from '@quorate/text/findings';
 import { counted, formatId } from '../format/units.ts';
 import { checkSettings, checkSharedBackup } from './agreement-checks.ts';
 import {

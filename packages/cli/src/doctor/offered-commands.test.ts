@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { test } from 'node:test';
-import { alarmAdvice, shellWord, silentAlarmAdvice } from '@quorate/text/findings';
+import { shellWord } from '@quorate/text';
+import { alarmAdvice, silentAlarmAdvice } from '@quorate/text/findings';
 import { diagnosisOf, examined } from '../testing/examined-members.ts';
 import { Check } from './examination.ts';
 import { addressCommands } from './offered-commands.ts';

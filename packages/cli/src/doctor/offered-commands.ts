@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { shellWord } from '@quorate/text/findings';
+import { shellWord } from '@quorate/text';
 import { type ConnectionOptions, defaultEndpoints, endpointsOf } from '../connection/connection.ts';
 import { loginName } from '../connection/login-name.ts';
 import type { Context } from '../context.ts';

@@ -1,7 +1,7 @@
 import { type CallOptions, type QuorateClient, QuorateError, type Quota } from '@quorate/client';
 import { quotaId } from '@quorate/server/quota-id';
 import { shortName } from '@quorate/text';
-import { quotaState } from '@quorate/text/findings';
+import { quotaState } from '@quorate/admin/findings';
 import { readQuotas } from '../connection/read-quotas.ts';
 import { counted, formatBytes } from '../format/units.ts';
 import { Check, type Finding } from './examination.ts';

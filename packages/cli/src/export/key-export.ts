@@ -1,5 +1,5 @@
 import type { CallOptions, KeyRange, KeyValue, QuorateClient } from '@quorate/client';
-import { ExpiryReader } from '@quorate/text/transfer';
+import { ExpiryReader } from '@quorate/admin/transfer';
 import { ClusterClock } from '../connection/cluster-clock.ts';
 import { toExportedLine } from '../format/exported-lines.ts';
 import { leaseSourceOf } from './lease-source.ts';

@@ -12,7 +12,7 @@ import {
   leasesToCompare,
   readWallClockLeases,
   secondsLeft,
-} from '@quorate/text/transfer';
+} from '@quorate/admin/transfer';
 import type { ExportedEntry } from '../format/exported-lines.ts';
 import type { Change } from '../undo/undo-hint.ts';
 import type { FileSummary } from './check-entries.ts';

@@ -1,5 +1,5 @@
 import type { CallOptions, QuorateClient } from '@quorate/client';
-import type { LeaseSource } from '@quorate/text/transfer';
+import type { LeaseSource } from '@quorate/admin/transfer';
 
 /** Asks the cluster of a client for its leases. */
 export function leaseSourceOf(

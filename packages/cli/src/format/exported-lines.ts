@@ -1,4 +1,9 @@
-import { expiryFieldNames, type LineExpiry, parseExpiryFields, toExpiryFields } from '@quorate/text/transfer';
+import {
+  expiryFieldNames,
+  type LineExpiry,
+  parseExpiryFields,
+  toExpiryFields,
+} from '@quorate/admin/transfer';
 import { decodeStrictly } from '@quorate/text/printable';
 import { usageError } from '../cli-error.ts';
 import { toBase64 } from './entry-json.ts';

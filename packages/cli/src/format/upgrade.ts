@@ -1,5 +1,5 @@
 import type { ClusterVersion, MemberVersion } from '@quorate/client';
-import { type UpgradeStage, upgradeStage } from '@quorate/text/findings';
+import { type UpgradeStage, upgradeStage } from '@quorate/admin/findings';
 import { formatDuration } from '@quorate/server/duration';
 import { formatId } from './units.ts';
 

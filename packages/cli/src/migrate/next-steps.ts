@@ -1,4 +1,4 @@
-import { shellWord } from '@quorate/text/findings';
+import { shellWord } from '@quorate/text';
 import type { EtcdSummary } from '@quorate/server';
 import { loginName } from '../connection/login-name.ts';
 import type { Context } from '../context.ts';

@@ -1,4 +1,4 @@
-import { isNamedAfterLease } from '@quorate/text/transfer';
+import { isNamedAfterLease } from '@quorate/text';
 import { jobsPrefix } from '../jobs/job-records.ts';
 import type { ChangeList } from './change-list.ts';
 import type { Entry, Pair } from './entries.ts';

@@ -1,4 +1,4 @@
-import type { BackupMoment, BackupState, Setting } from '@quorate/text/findings';
+import type { BackupMoment, BackupState, Setting } from '@quorate/admin/findings';
 import type { Api } from './api.ts';
 import { idOf, numberOf } from './json-values.ts';
 import { method } from './method.ts';

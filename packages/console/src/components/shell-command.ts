@@ -1,4 +1,4 @@
-import { shellWord } from '@quorate/text/findings';
+import { shellWord } from '@quorate/text';
 import { decodeStrictly, printable } from '@quorate/text/printable';
 
 const control = /[^\P{Cc}\n\t]/u;

@@ -1,4 +1,4 @@
-import { shellWord } from './shell-word.ts';
+import { shellWord } from '../shell-word.ts';
 
 export type AlarmType = 'NOSPACE' | 'CORRUPT' | 'STALE' | 'UNKNOWN';
 

@@ -1,4 +1,4 @@
-// The rules by which the command and the console judge a cluster. They run in browsers, too.
+// The limits and sentences that members share with the command and the console.
 export {
   alarmAdvice,
   type AlarmType,
@@ -6,17 +6,6 @@ export {
   silentAlarmAdvice,
   staleMessage,
 } from './alarm-advice.ts';
-export {
-  type BackupFinding,
-  backupFindings,
-  type BackupMoment,
-  type BackupState,
-} from './backup-findings.ts';
-export { type Level, levelOf, limits, probeLimits } from './limits.ts';
+export { type Level, levelOf, type Limits, limits, probeLimits } from './limits.ts';
 export { peerProblemPhrases } from './peer-problems.ts';
-export { quotasAround, quotaState } from './quota-fill.ts';
-export { type Setting, settingDifferences } from './settings.ts';
-export { shellWord } from './shell-word.ts';
-export { memberAt, parseMemberUrl, planStart, type StartedMember } from './start-arguments.ts';
-export { type UpgradeStage, upgradeStage } from './upgrade-stage.ts';
 export { notJoinedMessage, notJoinedReason } from './not-joined.ts';

@@ -1,4 +1,4 @@
-import type { BackupMoment, BackupState } from '@quorate/text/findings';
+import type { BackupMoment, BackupState } from '@quorate/admin/findings';
 import { type BackupSize, readClusterReport } from '../../api/cluster-report.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import { Advice } from '../../components/advice.tsx';

@@ -1,4 +1,4 @@
-import type { BackupState } from '@quorate/text/findings';
+import type { BackupState } from '@quorate/admin/findings';
 import { formatCount, formatSpan } from '../../components/units.ts';
 
 /** Says which changes the backup lacks. Only its writer knows that. `revision` is the latest one of that member. */

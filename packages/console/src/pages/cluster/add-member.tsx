@@ -1,5 +1,5 @@
 import { useRef, useState } from 'preact/hooks';
-import { memberAt, parseMemberUrl, planStart, type StartedMember } from '@quorate/text/findings';
+import { memberAt, parseMemberUrl, planStart, type StartedMember } from '@quorate/admin/findings';
 import type { Api } from '../../api/api.ts';
 import type { ClusterReport, MemberReport } from '../../api/cluster-report.ts';
 import { idOf } from '../../api/json-values.ts';

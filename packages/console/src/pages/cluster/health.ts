@@ -1,13 +1,10 @@
 import {
   type BackupFinding,
   backupFindings,
-  type Level,
-  levelOf,
-  limits,
   settingDifferences,
-  silentAlarmAdvice,
   upgradeStage,
-} from '@quorate/text/findings';
+} from '@quorate/admin/findings';
+import { type Level, levelOf, limits, silentAlarmAdvice } from '@quorate/text/findings';
 import type { ClusterReport, MemberReport } from '../../api/cluster-report.ts';
 import type { Versions } from '../../api/versions.ts';
 import { counted, formatBytes, formatSpan } from '../../components/units.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { BackupState } from '@quorate/text/findings';
+import type { BackupState } from '@quorate/admin/findings';
 import type { MemberState } from '../../api/cluster-report.ts';
 import type { Job, JobRun } from '../live/jobs/job-api.ts';
 import { remarksOn } from './health.ts';

@@ -1,4 +1,4 @@
-import { quotasAround, quotaState } from '@quorate/text/findings';
+import { quotasAround, quotaState } from '@quorate/admin/findings';
 import { ApiError, unimplemented } from '../../api/api-error.ts';
 import type { Api } from '../../api/api.ts';
 import { usePolled } from '../../api/use-polled.ts';

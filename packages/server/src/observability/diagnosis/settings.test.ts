@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CertificateAuthority } from '@quorate/certificates';
-import { planStart, settingDifferences } from '@quorate/text/findings';
+import { planStart, settingDifferences } from '@quorate/admin/findings';
 import { options } from '../../configuration/options.ts';
 import { parseConfiguration } from '../../configuration/parse-configuration.ts';
 import { settingsOf, type Trust } from './settings.ts';

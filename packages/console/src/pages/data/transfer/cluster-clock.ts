@@ -1,4 +1,4 @@
-import { majorityTimeMs } from '@quorate/text/transfer';
+import { majorityTimeMs } from '@quorate/admin/transfer';
 import type { Api } from '../../../api/api.ts';
 import { readClusterReport } from '../../../api/cluster-report.ts';
 import { numberOf } from '../../../api/json-values.ts';

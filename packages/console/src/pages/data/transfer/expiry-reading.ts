@@ -1,4 +1,4 @@
-import { ExpiryReader, type LeaseEnd, type LeaseSource } from '@quorate/text/transfer';
+import { ExpiryReader, type LeaseEnd, type LeaseSource } from '@quorate/admin/transfer';
 import type { Api } from '../../../api/api.ts';
 import { counted } from '../../../components/units.ts';
 import type { RawEntry } from '../store/key-store.ts';

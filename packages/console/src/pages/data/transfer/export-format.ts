@@ -1,5 +1,5 @@
 import { decodeTextFile } from '@quorate/text';
-import { type LineExpiry, parseExpiryFields, toExpiryFields } from '@quorate/text/transfer';
+import { type LineExpiry, parseExpiryFields, toExpiryFields } from '@quorate/admin/transfer';
 import { decodeStrictly } from '@quorate/text/printable';
 import { bytesOf } from '../../../api/json-values.ts';
 import { bytesOfKey, type Key, keyOfBytes, keyOfText, shownKey } from '../store/key.ts';

@@ -1,4 +1,4 @@
-import { type WallClockLease, leasesToCompare, readWallClockLeases } from '@quorate/text/transfer';
+import { type WallClockLease, leasesToCompare, readWallClockLeases } from '@quorate/admin/transfer';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { Button } from '../../../components/button.tsx';
 import { CommandBlock } from '../../../components/command-block.tsx';

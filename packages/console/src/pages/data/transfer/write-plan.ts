@@ -1,4 +1,4 @@
-import { compareExisting, type WallClockLease, type ExistingKey, secondsLeft } from '@quorate/text/transfer';
+import { compareExisting, type WallClockLease, type ExistingKey, secondsLeft } from '@quorate/admin/transfer';
 import type { Key } from '../store/key.ts';
 import type { Entry } from '../store/key-store.ts';
 import type { Change, Condition } from '../store/transaction.ts';

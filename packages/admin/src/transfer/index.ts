@@ -1,9 +1,8 @@
-// `@quorate/text/transfer`: what the command and the console share for exports and imports.
+// `@quorate/admin/transfer`: what the command and the console share for exports and imports.
 export {
   compareExisting,
   type ExistingKey,
   importedTtlMaxSeconds,
-  isNamedAfterLease,
   leasesToCompare,
 } from './existing-key.ts';
 export {

@@ -1,4 +1,4 @@
-import { limits } from './limits.ts';
+import { limits } from '@quorate/text/findings';
 
 /** The usage and the limits of a prefix. A limit that is absent or null does not exist. */
 export type QuotaFigures = {

@@ -1,4 +1,4 @@
-import { type Level, levelOf, type Limits } from './limits.ts';
+import { type Level, levelOf, type Limits } from '@quorate/text/findings';
 
 export type BackupMoment = { readonly revision: number; readonly timeMs: number };
 

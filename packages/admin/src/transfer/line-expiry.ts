@@ -1,5 +1,4 @@
-import { parseAbsolute, parseEpoch } from '../dates/absolute-time.ts';
-import { timeFields } from '../dates/time-fields.ts';
+import { parseAbsolute, parseEpoch, timeFields } from '@quorate/text/dates';
 
 /** How the key of an exported line ends. The command and the console share it, so that their files have one format. */
 export type LineExpiry = {

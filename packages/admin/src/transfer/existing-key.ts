@@ -1,3 +1,4 @@
+import { isNamedAfterLease } from '@quorate/text';
 import type { WallClockLease } from './expiry-reader.ts';
 import { type LineExpiry, secondsLeft } from './line-expiry.ts';
 
@@ -56,10 +57,4 @@ function hasSameEnd(expiry: LineExpiry, { endMs, grantedSeconds }: WallClockLeas
 
 function isLockOrRun({ key, lease }: ExistingKey): boolean {
   return isNamedAfterLease(key, lease) || /schedule\/[^/]+\/running$/.test(key);
-}
-
-/** The key of a lock or a candidate ends with the id of its lease, which is decimal in the npm package etcd3. */
-export function isNamedAfterLease(key: string, lease: bigint): boolean {
-  const name = key.slice(key.lastIndexOf('/') + 1).replace(/^0+/, '');
-  return name === lease.toString(16) || name === lease.toString();
 }
