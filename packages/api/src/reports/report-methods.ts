@@ -20,9 +20,10 @@ export const reportMethods: readonly Method<{
       const report = await reports.make(samples, context, withBackupSize);
       if (mayAdminister) return report;
       // Hide the settings from other users: they would reveal which member has the weakest checks.
+      // Hide the concerns too, because they quote paths and lines of the log.
       const members = report.members.map(({ state, ...rest }) => ({
         ...rest,
-        state: state && { ...state, settings: undefined },
+        state: state && { ...state, settings: undefined, concerns: undefined },
       }));
       return { ...report, members };
     },

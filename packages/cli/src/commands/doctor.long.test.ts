@@ -55,8 +55,8 @@ test('doctor reports an audit log for as long as it cannot be written, and membe
   assert.ok(stdout.includes(` '--audit-log=${join(folder, 'log')}'`), stdout + stderr);
 });
 
-test('only administrators see the settings in a report', async () => {
-  await using member = await open('guarded');
+test('only administrators see the settings and the concerns in a report', async () => {
+  await using member = await open('guarded', { 'backup-keep': 3 });
   for (const name of ['root', 'app']) {
     await runCommand(['user', 'add', name, '--timeout=2m', '-e', member.clientUrls.join()], {
       stdin: 'example\n',
@@ -76,6 +76,7 @@ test('only administrators see the settings in a report', async () => {
     const report = await post('quorate/reports/cluster', {}, { authorization: token });
     assert.match(report, /commit_index/);
     assert.equal(report.includes('client-crl-file'), name === 'root');
+    assert.equal(report.includes('changes nothing without'), name === 'root');
   }
 });
 

@@ -542,6 +542,16 @@ export const messageShapes: MessageShapes = {
     {"name":"settings","property":"settings","isRepeated":false,"oneof":null,"isOptional":true,"type":"message","message":"quorate.v1.Settings"},
     {"name":"pid","property":"pid","isRepeated":false,"oneof":null,"isOptional":true,"type":"uint32"},
     {"name":"backup_loss","property":"backupLoss","isRepeated":false,"oneof":null,"isOptional":true,"type":"string"},
+    {"name":"concerns","property":"concerns","isRepeated":false,"oneof":null,"isOptional":true,"type":"message","message":"quorate.v1.MemberConcerns"},
+  ],
+  "quorate.v1.MemberConcerns": [
+    {"name":"found","property":"found","isRepeated":true,"oneof":null,"type":"message","message":"quorate.v1.MemberConcern"},
+  ],
+  "quorate.v1.MemberConcern": [
+    {"name":"check","property":"check","isRepeated":false,"oneof":null,"type":"string"},
+    {"name":"is_failure","property":"isFailure","isRepeated":false,"oneof":null,"type":"bool"},
+    {"name":"text","property":"text","isRepeated":false,"oneof":null,"type":"string"},
+    {"name":"advice","property":"advice","isRepeated":false,"oneof":null,"type":"string"},
   ],
   "quorate.v1.Settings": [
     {"name":"options","property":"options","isRepeated":true,"oneof":null,"type":"message","message":"quorate.v1.Setting"},

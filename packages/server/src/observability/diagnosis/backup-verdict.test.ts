@@ -15,7 +15,7 @@ const backup = {
 };
 
 test('a broken chain is a failure, and holds nothing', () => {
-  const verdict = backupVerdict(backup, { check: { kind: 'broken', problem: 'no snapshot' } });
+  const verdict = backupVerdict(backup, { check: { kind: 'broken', problem: 'no snapshot' } }, 0);
   assert.deepEqual(verdict.backup, {
     ...backup,
     oldest: undefined,
@@ -30,7 +30,7 @@ test('a broken chain is a failure, and holds nothing', () => {
 
 test('an earlier gap is a warning, and the backup holds only what follows it', () => {
   const start = { index: 5, revision: 5, wallMs: 5, link: 0 };
-  const verdict = backupVerdict(backup, { check: { kind: 'restorable', start, gap: 'no segment' } });
+  const verdict = backupVerdict(backup, { check: { kind: 'restorable', start, gap: 'no segment' } }, 0);
   assert.deepEqual(verdict.backup, { ...backup, oldest: moment(5) });
   assert.deepEqual(
     verdict.concerns.map(({ isFailure }) => isFailure),
@@ -38,8 +38,16 @@ test('an earlier gap is a warning, and the backup holds only what follows it', (
   );
 });
 
+test('a warning about lost moments says that the loss is past, and when the warning ends', () => {
+  const week = { ...backup, retentionMs: 7 * 86_400_000, oldest: moment(5) };
+  const [concern] = backupVerdict(week, {}, 6, 1).concerns;
+  assert.match(concern.text, /^a past loss, .* ends by itself at about 1970-01-08T00:00:00Z/);
+  assert.deepEqual(backupVerdict(week, {}, week.retentionMs + 5, 1).concerns, []);
+  assert.deepEqual(backupVerdict(week, {}, 6, 5).concerns, []);
+});
+
 test('a leader that cannot look does not report a sound backup', () => {
-  assert.match(backupVerdict(backup, { problem: 'denied' }).backup?.problem ?? '', /denied/);
+  assert.match(backupVerdict(backup, { problem: 'denied' }, 0).backup?.problem ?? '', /denied/);
 });
 
 test('chains in clear beside an encrypted one are a warning that names the first three', () => {

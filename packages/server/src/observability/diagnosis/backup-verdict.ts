@@ -1,5 +1,6 @@
 import type { BackupState, diagnostics } from '@quorate/protocol';
 import type { ChainCheck } from '@quorate/replica';
+import { formatDate } from '@quorate/text';
 
 /** The result of a member's listing of its bucket. */
 export type Listing = {
@@ -12,49 +13,64 @@ export type Listing = {
   readonly problem?: string;
 };
 
-type Verdict = {
+export type Verdict = {
   readonly backup: BackupState | undefined;
+  /** The text of the concern about lost moments, which every user may see. */
+  readonly backupLoss?: string;
   readonly concerns: readonly diagnostics.Concern[];
 };
 
+const cause = 'Find what removes or changes objects there, such as a lifecycle rule or a cleaning job.';
+
 /**
  * Corrects the member's remembered backup state with the bucket's listing, so that the member does not report data as
- * restorable that is gone.
+ * restorable that is gone. `firstRevision` is the oldest revision that the backup held when this member first knew it.
  */
-export function backupVerdict(backup: BackupState | undefined, { check, problem }: Listing): Verdict {
+export function backupVerdict(
+  remembered: BackupState | undefined,
+  { check, problem }: Listing,
+  nowMs: number,
+  firstRevision = Infinity,
+): Verdict {
   const concern = (isFailure: boolean, text: string, advice: string) => [
     { check: 'backup', isFailure, text, advice },
   ];
   if (problem !== undefined) {
     const text = `cannot list the backup: ${problem}`;
+    const isNew = remembered?.isWriter === true && remembered.problem === '';
     return {
-      backup: backup?.isWriter === true && backup.problem === '' ? { ...backup, problem: text } : backup,
+      backup: isNew ? { ...remembered, problem: text } : remembered,
       concerns: concern(false, text, 'Fix the cause: this member writes the backup when it leads.'),
     };
   }
-  if (backup === undefined || !check) return { backup, concerns: [] };
-  const cause = 'Find what removes or changes objects there, such as a lifecycle rule or a cleaning job.';
-  if (check.kind === 'broken') {
+  if (remembered?.isWriter !== true) return { backup: remembered, concerns: [] };
+  const { url, retentionMs } = remembered;
+  if (check?.kind === 'broken') {
     return {
-      backup: { ...backup, oldest: undefined, newest: undefined, problem: backup.problem || check.problem },
+      backup: {
+        ...remembered,
+        oldest: undefined,
+        newest: undefined,
+        problem: remembered.problem || check.problem,
+      },
       concerns: concern(
         true,
-        `the latest state cannot be restored from ${backup.url}: ${check.problem}`,
-        `The leader makes up for missing objects by itself: run the command again soon. ${cause}`,
+        `the latest state cannot be restored from ${url}: ${check.problem}`,
+        `The leader makes up for missing objects by itself, usually within seconds. ${cause}`,
       ),
     };
   }
-  const { revision, wallMs: timeMs } = check.start;
+  const start = check ? { revision: check.start.revision, timeMs: check.start.wallMs } : remembered.oldest;
+  const backup = { ...remembered, oldest: remembered.oldest && start };
+  if (start === undefined) return { backup, concerns: [] };
+  // Retention keeps a snapshot from before its period, so only a loss moves the oldest moment into that period.
+  const endMs = start.timeMs + retentionMs;
+  if (!check?.gap && (start.revision <= firstRevision || endMs <= nowMs)) return { backup, concerns: [] };
+  const backupLoss = `a past loss, which does not affect new writes: some moments before revision ${start.revision} can no longer be restored from ${url}${check?.gap ? ` (${check.gap})` : ''}. This warning ends by itself at about ${formatDate(endMs)}, when those moments leave the retention period`;
   return {
-    backup: { ...backup, oldest: backup.oldest && { revision, timeMs } },
-    concerns:
-      check.gap === null
-        ? []
-        : concern(
-            false,
-            `some moments before revision ${revision} cannot be restored from ${backup.url}: ${check.gap}`,
-            `${cause} "quorate backup list" shows what is left.`,
-          ),
+    backup,
+    backupLoss,
+    concerns: concern(false, backupLoss, `${cause} "quorate backup list" shows what is left.`),
   };
 }
 

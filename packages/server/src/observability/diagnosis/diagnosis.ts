@@ -23,6 +23,8 @@ export type DiagnosisOptions = {
   readonly plaintextUrls: readonly string[];
   /** The state of the continuous backup, if the member has one. */
   readonly backup?: () => BackupState | undefined;
+  /** The oldest revision that the backup held when this member first knew it. */
+  readonly firstRevision?: () => number | undefined;
   readonly history?: () => diagnostics.History | undefined;
   readonly checkup?: Checkup;
   /** Used to find out why a peer is not connected. */
@@ -65,7 +67,7 @@ export class Diagnosis {
   }
 
   async #examine(): Promise<diagnostics.DiagnoseResponse> {
-    const { member, version, plaintextUrls } = this.#options;
+    const { member, version, plaintextUrls, firstRevision } = this.#options;
     const { memberId, configuration } = member.status();
     const others = configuration.addresses.filter(({ id }) => id !== memberId);
     const history = this.#options.history?.();
@@ -75,7 +77,12 @@ export class Diagnosis {
     const peers = await Promise.all(others.map((peer) => this.#ping(peer)));
     const disk = await this.#examineDisk();
     const listed = await listing;
-    const { backup, concerns: losses } = backupVerdict(remembered, listed);
+    const { backup, concerns: losses } = backupVerdict(
+      remembered,
+      listed,
+      member.clock.wallMs(),
+      firstRevision?.(),
+    );
     const concerns = [...losses, ...exposureConcerns(listed)];
     this.#options.checkup?.failing.note({ disk, peers, concerns });
     const found = [...(this.#options.checkup?.concerns() ?? []), ...concerns];

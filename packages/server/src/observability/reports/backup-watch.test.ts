@@ -31,6 +31,7 @@ test('a report shows a broken chain until it is repaired, and only the writer li
   bucket.listing = { check: { kind: 'broken', problem: 'no snapshot' } };
   for (let count = 0; count < 3; count += 1)
     assert.equal((await watch.read()).backup?.problem, 'no snapshot');
+  assert.equal((await watch.read()).concerns[0]?.isFailure, true);
   assert.equal(bucket.listings, 1);
   bucket.listing = { check: { kind: 'restorable', start: { revision: 5, wallMs: 0 }, gap: 'no segment' } };
   await clock.advance(3_000);

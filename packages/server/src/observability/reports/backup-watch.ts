@@ -1,6 +1,6 @@
-import type { BackupState, MemberState } from '@quorate/protocol';
+import type { BackupState } from '@quorate/protocol';
 import { type Clock, type Timer, waitAtMost } from '@quorate/replica';
-import { backupVerdict, type Listing } from '../diagnosis/backup-verdict.ts';
+import { backupVerdict, exposureConcerns, type Listing, type Verdict } from '../diagnosis/backup-verdict.ts';
 
 /** A listing is reused for a hundred times as long as it took, within these limits, because S3 charges for each one. */
 const reuseMs = { min: 3_000, max: 60_000 };
@@ -15,7 +15,6 @@ export class BackupWatch {
   readonly #clock: Clock;
   readonly #remembered: () => BackupState | undefined;
   readonly #list: () => Promise<Listing>;
-  /** The oldest revision that the backup held when this member first knew it. */
   #firstRevision: number | undefined;
   #timer: Timer | null = null;
   #listing: Listing = {};
@@ -30,28 +29,30 @@ export class BackupWatch {
     this.#noteFirstRevision();
   }
 
-  async read(): Promise<Pick<MemberState, 'backup' | 'backupLoss'>> {
+  /** The oldest revision that the backup held when this member first knew it. */
+  get firstRevision(): number | undefined {
+    return this.#firstRevision;
+  }
+
+  async read(): Promise<Verdict> {
     const before = this.#remembered();
-    if (before?.isWriter !== true) return { backup: before };
+    if (before?.isWriter !== true) return { backup: before, concerns: [] };
     this.#firstRevision ??= before.oldest?.revision;
     if (this.#clock.monotonicMs() >= this.#dueMs) {
       this.#running ??= this.#listAgain();
       await waitAtMost(this.#clock, waitMaxMs, this.#running);
     }
-    const { backup, concerns } = backupVerdict(this.#remembered(), this.#listing);
-    const gap = this.#listing.check?.kind === 'restorable' ? concerns[0]?.text : undefined;
-    return { backup, backupLoss: gap ?? (backup && this.#lossOf(backup)) };
+    const verdict = backupVerdict(
+      this.#remembered(),
+      this.#listing,
+      this.#clock.wallMs(),
+      this.#firstRevision,
+    );
+    return { ...verdict, concerns: [...verdict.concerns, ...exposureConcerns(this.#listing)] };
   }
 
   stop(): void {
     this.#timer?.cancel();
-  }
-
-  /** Retention keeps a snapshot from before its period, so only a loss moves the oldest moment into that period. */
-  #lossOf({ url, oldest, retentionMs }: BackupState): string | undefined {
-    if (oldest === undefined || oldest.revision <= (this.#firstRevision ?? Infinity)) return undefined;
-    if (oldest.timeMs <= this.#clock.wallMs() - retentionMs) return undefined;
-    return `some moments before revision ${oldest.revision} can no longer be restored from ${url}`;
   }
 
   /** The leader repairs a loss by itself, perhaps before anybody asks for a report. */

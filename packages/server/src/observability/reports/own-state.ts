@@ -1,8 +1,9 @@
 import type { Store } from '@quorate/kv';
 import type { Space } from '@quorate/protocol/runtime';
-import type { MemberState, Settings } from '@quorate/protocol';
+import type { MemberState } from '@quorate/protocol';
 import type { Replica, ReportSource } from '@quorate/replica';
 import type { Expiry } from '../../network/tls/credentials.ts';
+import type { Checkup } from '../diagnosis/checkup.ts';
 import type { BackupWatch } from './backup-watch.ts';
 import type { MetricsHistory } from './metrics-history.ts';
 
@@ -21,7 +22,7 @@ export type OwnStateOptions = {
   readonly plaintextUrls: readonly string[];
   /** The state of the continuous backup, if the member has one. */
   readonly backup?: Pick<BackupWatch, 'read'> | undefined;
-  readonly checkup?: { settings(): Settings };
+  readonly checkup?: Pick<Checkup, 'settings' | 'concerns'>;
 };
 
 /** What this member says about itself, to its own clients and to its peers. */
@@ -35,7 +36,7 @@ export class OwnState implements ReportSource {
   }
 
   async state(samples: number): Promise<MemberState> {
-    const { member, history, version, space, security } = this.#options;
+    const { member, history, version, space, security, checkup } = this.#options;
     const backup = await this.#options.backup?.read();
     const disk = space();
     const { leader, term, commitIndex, appliedIndex } = member.status();
@@ -62,7 +63,8 @@ export class OwnState implements ReportSource {
       diskHungMs: member.health.diskHungMs,
       leaderPriority: member.health.leaderPriority,
       ...backup,
-      settings: this.#options.checkup?.settings(),
+      settings: checkup?.settings(),
+      concerns: { found: [...(checkup?.concerns() ?? []), ...(backup?.concerns ?? [])] },
     };
   }
 }

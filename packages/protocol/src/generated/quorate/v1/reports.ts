@@ -403,6 +403,8 @@ export type MemberState = {
   pid?: number | undefined;
   /** Which earlier moments the backup has lost within its retention period. Absent if the member knows of none. */
   backupLoss?: string | undefined;
+  /** What the member itself finds wrong. Only for administrators. Releases before 3.0.0 do not send it. */
+  concerns?: MemberConcerns | undefined;
 };
 
 export const MemberState: MessageCodec<MemberState> = {
@@ -429,12 +431,13 @@ export const MemberState: MessageCodec<MemberState> = {
     if (message.settings !== undefined) Settings.encode(message.settings, writer.uint32(162).fork()).join();
     if (message.pid !== undefined) writer.uint32(168).uint32(message.pid);
     if (message.backupLoss !== undefined) writer.uint32(178).string(message.backupLoss);
+    if (message.concerns !== undefined) MemberConcerns.encode(message.concerns, writer.uint32(186).fork()).join();
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: MemberState = { version: '', uptimeMs: 0, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, sizeBytes: 0, sizeInUseBytes: 0, sizeMaxBytes: 0, diskFreeBytes: 0, diskTotalBytes: 0, memoryBytes: 0, samples: [], certificatesUntilMs: 0, plaintextUrls: [], diskHungMs: undefined, leaderPriority: undefined, backup: undefined, settings: undefined, pid: undefined, backupLoss: undefined };
+    const message: MemberState = { version: '', uptimeMs: 0, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, sizeBytes: 0, sizeInUseBytes: 0, sizeMaxBytes: 0, diskFreeBytes: 0, diskTotalBytes: 0, memoryBytes: 0, samples: [], certificatesUntilMs: 0, plaintextUrls: [], diskHungMs: undefined, leaderPriority: undefined, backup: undefined, settings: undefined, pid: undefined, backupLoss: undefined, concerns: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -504,6 +507,9 @@ export const MemberState: MessageCodec<MemberState> = {
         case 178:
           message.backupLoss = reader.string();
           break;
+        case 186:
+          message.concerns = MemberConcerns.decode(reader, reader.uint32());
+          break;
         default:
           reader.skip(tag);
       }
@@ -535,6 +541,94 @@ export const MemberState: MessageCodec<MemberState> = {
       settings: ifPresent(base.settings, Settings.create),
       pid: base.pid ?? undefined,
       backupLoss: base.backupLoss ?? undefined,
+      concerns: ifPresent(base.concerns, MemberConcerns.create),
+    };
+  },
+};
+
+/** These two have the fields of Concerns and Concern in diagnostics.proto, which imports this file. */
+export type MemberConcerns = {
+  found: MemberConcern[];
+};
+
+export const MemberConcerns: MessageCodec<MemberConcerns> = {
+  encode(message, writer = new BinaryWriter()) {
+    for (const each of message.found) MemberConcern.encode(each, writer.uint32(10).fork()).join();
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: MemberConcerns = { found: [] };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.found.push(MemberConcern.decode(reader, reader.uint32()));
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      found: base.found?.map(MemberConcern.create) ?? [],
+    };
+  },
+};
+
+export type MemberConcern = {
+  /** The name of the check, such as `certificate`. */
+  check: string;
+  /** Otherwise it is a warning. */
+  isFailure: boolean;
+  text: string;
+  advice: string;
+};
+
+export const MemberConcern: MessageCodec<MemberConcern> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.check !== '') writer.uint32(10).string(message.check);
+    if (message.isFailure) writer.uint32(16).bool(message.isFailure);
+    if (message.text !== '') writer.uint32(26).string(message.text);
+    if (message.advice !== '') writer.uint32(34).string(message.advice);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: MemberConcern = { check: '', isFailure: false, text: '', advice: '' };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.check = reader.string();
+          break;
+        case 16:
+          message.isFailure = reader.bool();
+          break;
+        case 26:
+          message.text = reader.string();
+          break;
+        case 34:
+          message.advice = reader.string();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      check: base.check ?? '',
+      isFailure: base.isFailure ?? false,
+      text: base.text ?? '',
+      advice: base.advice ?? '',
     };
   },
 };
