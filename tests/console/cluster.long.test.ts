@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
 import { noBrowser } from '../system/harness/chromium.ts';
 import { eventually } from '../system/harness/eventually.ts';
 import { freePorts } from '../system/harness/free-ports.ts';
 import { MemberProcess } from '../system/harness/member-process.ts';
+import { TemporaryDirectory } from '../system/harness/temporary-directory.ts';
 import { patientElectionTimeoutMs, TestCluster } from '../system/harness/test-cluster.ts';
 import { ConsoleBrowser } from './harness/console-browser.ts';
 import { DailyLife } from './harness/daily-life.ts';
@@ -30,7 +32,7 @@ describe('the page Cluster', { skip: noBrowser }, () => {
     await browser.capture(page, 'cluster');
     await leader.kill();
     await health(page).getByText(`The cluster works, but ${leader.name} does not answer.`).waitFor();
-    await health(page).getByText('One more failure stops writes.').waitFor();
+    await health(page).getByText('if one more is lost, writes stop.').waitFor();
     await rowOf(page, leader.name).getByText('no answer').waitFor();
     await page.getByText('The same as a table').click();
     await page.getByText(/: m\d leads in term \d+\./).waitFor();
@@ -140,6 +142,51 @@ describe('the page Cluster', { skip: noBrowser }, () => {
     await page.getByRole('dialog').getByRole('button', { name: 'Compact' }).click();
     await alarm.waitFor({ state: 'detached' });
     await client.put('big', 'again');
+  });
+
+  test('warns as doctor does, and tells a user only what that user may know', async () => {
+    await using directory = await TemporaryDirectory.create();
+    const flags = [`--backup-url=${pathToFileURL(directory.path).href}`, '--start-empty'];
+    await using cluster = await TestCluster.start({ secure: false, flags });
+    await using browser = await ConsoleBrowser.open();
+    const { client } = cluster;
+    for (const prefix of ['mine/', 'secret/']) {
+      await client.quotas.set(prefix, { maxKeys: 1 });
+      await client.put(`${prefix}a`, '');
+    }
+    const seesAll = async (page: Page): Promise<void> => {
+      await health(page)
+        .getByText(/^settings \(m1, m2, m3\): .* would serve an empty store/)
+        .waitFor();
+      await health(page).getByText('secret/ is full: 1 of 1 key').waitFor();
+      await health(page).getByText('The cluster works, but needs attention.').waitFor();
+    };
+    const page = await browser.visit(cluster.member(0).endpoint);
+    await seesAll(page);
+    await browser.capture(page, 'cluster-warnings');
+    await page.close();
+
+    await client.roles.add('app');
+    await client.roles.grantPermission('app', 'read', { prefix: 'mine/' });
+    for (const user of ['root', 'app']) {
+      await client.users.add(user, { password: user });
+      await client.users.grantRole(user, user);
+    }
+    await client.authentication.enable();
+    const guarded = await browser.visit(cluster.member(0).endpoint);
+    const logIn = async (user: string): Promise<void> => {
+      const form = guarded.getByRole('dialog', { name: 'Log in' });
+      await form.getByLabel('User').fill(user);
+      await form.getByLabel('Password').fill(user);
+      await form.getByRole('button', { name: 'Log in' }).click();
+    };
+    await logIn('root');
+    await seesAll(guarded);
+    await guarded.getByRole('button', { name: 'Log out' }).click();
+    await logIn('app');
+    await health(guarded).getByText('mine/ is full').waitFor();
+    assert.doesNotMatch(await guarded.content(), /secret\/|start-empty/);
+    await browser.capture(guarded, 'cluster-warnings-of-a-user');
   });
 
   test('shows every user how the cluster is, also without a majority, and offers changes only to root', async () => {

@@ -123,5 +123,5 @@ test('the dialogs of Cluster outlast their members, and a page leads on from its
     .getByText(/No member (answers this page, which was opened at|has the address of this page)/)
     .waitFor();
   await dialog.getByRole('link', { name: other.name }).click();
-  await page.getByText('The cluster works, but no member may fail.').waitFor();
+  await page.getByText('writes stop when 1 of these 2 voters is lost').waitFor();
 });

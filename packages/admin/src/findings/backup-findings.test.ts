@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { backupFindings, type BackupState } from './backup-findings.ts';
+import { checkBackup } from './backup-findings.ts';
+import type { BackupState } from './facts.ts';
 
 const following: BackupState = {
   ...{ url: 's3://b/p', keyId: null, retentionMs: 3_600_000, isWriter: false },
@@ -14,7 +15,7 @@ const writing = {
 /** The first member leads. */
 function found(...backups: readonly (BackupState | null)[]): string[] {
   const members = backups.map((backup, index) => ({ name: `m${index + 1}`, isLeader: index === 0, backup }));
-  return backupFindings(members).map(({ level, text }) => `${level}: ${text}`);
+  return checkBackup({ members }).map(({ severity, text }) => `${severity}: ${text}`);
 }
 
 test('a cluster without a backup has no finding, and a working backup says what it holds', () => {

@@ -1,24 +1,18 @@
-/** packages/protocol/proto/quorate/v1/reports.proto explains the fields. */
-export type Setting = { readonly name: string; readonly effect: string; readonly argument: string };
+import type { ClusterFacts } from './facts.ts';
+import { Check, type Finding, partiesBy } from './finding.ts';
 
-type Configured = { readonly name: string; readonly settings: readonly Setting[] };
+const check = new Check('settings');
+const advice =
+  'Give all members the same options, and the same content in the files that these name. Each member enforces only its own.';
 
 /** Names each option in which members differ. A member whose release does not report an option is left out for it. */
-export function settingDifferences(
-  members: readonly Configured[],
-): readonly { readonly text: string; readonly advice: string }[] {
-  const compared = members.flatMap(({ name: member, settings }) =>
-    settings.filter(({ effect }) => effect !== '').map((setting) => ({ ...setting, member })),
-  );
-  return [...Map.groupBy(compared, ({ name }) => name)].flatMap(([option, values]) => {
-    const parties = [...Map.groupBy(values, ({ effect }) => effect)].map(
-      ([effect, group]) => `${group.map(({ member }) => member).join(', ')}: ${effect}`,
-    );
-    if (parties.length === 1) return [];
-    return {
-      text: `--${option} differs (${parties.join('; ')})`,
-      advice:
-        'Give all members the same options, and the same content in the files that these name. Each member enforces only its own.',
-    };
+export function checkSettings({ members }: ClusterFacts): readonly Finding[] {
+  const told = members.flatMap(({ name, settings = [] }) => settings.map((option) => ({ name, option })));
+  const names = new Set(told.map(({ name }) => name));
+  if (names.size < 2) return [];
+  const differences = [...Map.groupBy(told, ({ option }) => option.name)].flatMap(([flag, values]) => {
+    const { size, text } = partiesBy(values, ({ option }) => option.effect || null);
+    return size > 1 ? check.found('warning', `--${flag} differs (${text})`, advice) : [];
   });
+  return differences.length > 0 ? differences : [check.ok(`the same on ${[...names].join(', ')}`)];
 }

@@ -1,4 +1,4 @@
-import type { Setting } from './settings.ts';
+import type { Setting } from './facts.ts';
 
 /** A member as its own and other members' flags name it. */
 export type StartedMember = {

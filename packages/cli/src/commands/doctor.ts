@@ -1,3 +1,4 @@
+import { Check, checkLeader, type Finding } from '@quorate/admin/findings';
 import { type Alarm, type CallOptions, type QuorateClient, QuorateError } from '@quorate/client';
 import type { Command } from 'commander';
 import { CliError } from '../cli-error.ts';
@@ -7,20 +8,20 @@ import { hostOf } from '../connection/host-of.ts';
 import { explainNoSpace } from '../connection/largest-prefixes.ts';
 import { lacksClientAddress } from '../connection/located-member.ts';
 import type { Context } from '../context.ts';
-import { checkCluster, checkLeader } from '../doctor/cluster-checks.ts';
-import { Check, doctorLimits, type ExaminedMember, type Finding } from '../doctor/examination.ts';
+import { checkCluster, clusterFacts } from '../doctor/cluster-checks.ts';
+import { doctorLimits, type ExaminedMember } from '../doctor/examination.ts';
+import { findQuotas } from '../doctor/find-quotas.ts';
 import { formatFindings } from '../doctor/format-findings.ts';
 import { findTwoTimelines } from '../doctor/history-id-check.ts';
 import { checkMember } from '../doctor/member-checks.ts';
 import { showMissingBackup } from '../doctor/missing-backup.ts';
 import { addressCommands } from '../doctor/offered-commands.ts';
 import { checkQueues } from '../doctor/queue-check.ts';
-import { checkQuotas } from '../doctor/quota-check.ts';
 import { ServiceProbe } from '../doctor/service.ts';
 import { tellsOfSecret } from '../doctor/silence-advice.ts';
 import { findStale } from '../doctor/stale-check.ts';
-import { checkClusterVersion } from '../doctor/version-check.ts';
 import { counted, formatId, parseDuration } from '../format/units.ts';
+import { stageOf } from '../format/upgrade.ts';
 import { Survey } from '../doctor/survey.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
 import { readClusterVersion } from '../connection/read-cluster-version.ts';
@@ -54,44 +55,33 @@ export function addDoctor(program: Command, cli: Invocation): void {
     const twoTimelines = findTwoTimelines([...members, ...others]);
     if (twoTimelines !== null) return report([twoTimelines]);
     const stale = findStale(members);
-    // Clearing the alarm needs a leader.
-    if (stale.length > 0) return report([checkLeader(members), ...stale]);
     const hasSecret = survey.usesSecret || members.some(tellsOfSecret);
+    // Clearing the alarm needs a leader.
+    if (stale.length > 0) return report([checkLeader(clusterFacts({ members, hasSecret })), ...stale]);
     // Listing the alarms needs a leader, and would wait for one until the timeout.
     const isLeaderless = members.every(({ status }) => status === null || status.leader === 0n);
-    const { alarms, largest, quotas, queues } = await cli.request(options, async (client) => {
-      const [found, ofQuotas, ofQueues] = isLeaderless
+    const { queues, ...found } = await cli.request(options, async (client) => {
+      const [alarms, quotas, ofQueues] = isLeaderless
         ? [null, [], []]
         : await Promise.all([
             findAlarms(client, context),
-            checkQuotas(client, call),
+            findQuotas(client, call),
             checkQueues(client, call),
           ]);
-      return {
-        quotas: ofQuotas,
-        queues: ofQueues,
-        alarms: found,
-        largest: await explainNoSpace(client, found ?? [], { signal: context.signal }),
-      };
+      const largest = await explainNoSpace(client, alarms ?? [], { signal: context.signal });
+      return { alarms, largest, quotas, queues: ofQueues };
     });
     const nameOf = (id: bigint): string =>
       members.find(({ member }) => member.id === id)?.name ?? formatId(id);
     const answering = members.flatMap(({ endpoint, status }) => (status === null ? [] : (endpoint ?? [])));
     const version = await readClusterVersion(answering, open, call);
-    const ofCluster = [
-      ...checkCluster(members, alarms, largest, others, hasSecret),
-      ...checkClusterVersion(version),
-    ];
+    const upgrade = version.problem ?? (version.found && stageOf(version.found));
+    const ofCluster = checkCluster(members, { ...found, upgrade }, others, hasSecret);
     const ofMembers = members.flatMap((member) =>
       checkMember(member, nameOf, committed, { members, hasSecret }),
     );
-    return report([
-      ...ofCluster,
-      ...quotas,
-      ...showMissingBackup(members, [...ofCluster, ...ofMembers]),
-      ...ofMembers,
-      ...queues,
-    ]);
+    const missingBackup = showMissingBackup(members, [...ofCluster, ...ofMembers]);
+    return report([...ofCluster, ...missingBackup, ...ofMembers, ...queues]);
   });
 }
 

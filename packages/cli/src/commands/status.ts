@@ -1,4 +1,5 @@
 import type { MemberStatus, QuorateClient } from '@quorate/client';
+import { unreachableAdvice } from '@quorate/admin/findings';
 import { alarmAdvice, isStaleMessage, notJoinedReason } from '@quorate/text/findings';
 import type { Command } from 'commander';
 import { CliError } from '../cli-error.ts';
@@ -10,7 +11,7 @@ import { exitCodes } from '../exit-code.ts';
 import { formatTable } from '../format/table.ts';
 import { formatBytes, formatId, parseDuration } from '../format/units.ts';
 import { stageOf } from '../format/upgrade.ts';
-import { silentLeader } from '../doctor/cluster-checks.ts';
+import { route } from '../doctor/cluster-checks.ts';
 import { commonHistoryId } from '../doctor/history-id-check.ts';
 import { checkIdentity } from '../doctor/identity-check.ts';
 import { namesLowVersion } from '../doctor/service.ts';
@@ -95,9 +96,11 @@ export function addStatus(program: Command, cli: Invocation): void {
       throw new CliError('the cluster serves nothing, because of the alarm STALE', details);
     }
     if (!reports.some((report) => leads(report, reports))) {
+      const followed = new Set(members.map(({ status }) => status?.leader));
+      const isSilent = members.some(({ member, status }) => status === null && followed.has(member.id));
       throw new CliError('no member leads', {
         exitCode: exitCodes.unavailable.code,
-        hint: silentLeader(members)?.advice ?? 'A majority of the members must be up to elect a leader.',
+        hint: isSilent ? unreachableAdvice(route) : 'A majority of the members must be up to elect a leader.',
       });
     }
     checkRaised(reports);

@@ -1,17 +1,5 @@
-import { settingDifferences } from '@quorate/admin/findings';
-import { Check, type ExaminedMember, type Finding } from './examination.ts';
-
-/** Compares the options that matter for security, backups and limits. */
-export function checkSettings(members: readonly ExaminedMember[]): readonly Finding[] {
-  const check = new Check('settings');
-  const known = members.flatMap(({ name, diagnosis }) =>
-    diagnosis?.settings === undefined ? [] : { name, settings: diagnosis.settings },
-  );
-  if (known.length < 2) return [];
-  const differences = settingDifferences(known);
-  if (differences.length === 0) return [check.ok(`the same on ${known.map(({ name }) => name).join(', ')}`)];
-  return differences.map(({ text, advice }) => check.found('warning', text, advice));
-}
+import { Check, type Finding } from '@quorate/admin/findings';
+import type { ExaminedMember } from './examination.ts';
 
 /** Finds members for which the same `--backup-url` is another place than for the leader. */
 export function checkSharedBackup(members: readonly ExaminedMember[]): readonly Finding[] {

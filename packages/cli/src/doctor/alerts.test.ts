@@ -8,7 +8,6 @@ import { type Condition, concernsOf, type Counts, Trends } from '@quorate/server
 import { checkCluster } from './cluster-checks.ts';
 import type { ExaminedMember } from './examination.ts';
 import { checkMember } from './member-checks.ts';
-import { quotaFindings } from './quota-check.ts';
 import { diagnosisOf, down, examined, gib, statusOf, three } from '../testing/examined-members.ts';
 
 const root = join(import.meta.dirname, '../../../..');
@@ -17,7 +16,7 @@ const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 /** The checks that complain. */
 function doctor(members: readonly ExaminedMember[], alarms: readonly Alarm[] = [], committed = 0): string[] {
   return [
-    ...checkCluster(members, alarms),
+    ...checkCluster(members, { alarms }),
     ...members.flatMap((each) => checkMember(each, String, committed)),
   ]
     .filter(({ severity }) => severity !== 'ok')
@@ -33,8 +32,7 @@ const well: Condition = { nowMs: 0, expiries: [], isIsolated: false, isRotating:
 const condition = (changes: Partial<Condition>) =>
   diagnosed({ concerns: concernsOf({ ...well, ...changes }) });
 const nearlyFull = {
-  prefix: Buffer.from('a/'),
-  prefixText: 'a/',
+  name: 'a/',
   bytes: 810,
   keys: 81,
   maxBytes: null,
@@ -101,7 +99,9 @@ test('doctor reports the condition of every alert', async () => {
     SpaceLow: ['quota', status({ databaseInUseBytes: 1.61 * gib })],
     PrefixQuotaNearlyFull: [
       'prefix quotas',
-      quotaFindings([nearlyFull]).flatMap(({ check, severity }) => (severity === 'ok' ? [] : check)),
+      checkCluster(three, { quotas: [nearlyFull] }).flatMap(({ check, severity }) =>
+        severity === 'ok' ? [] : check,
+      ),
     ],
     DiskNearlyFull: ['disk', disk({ freeBytes: 9.9 * gib })],
     Alarm: ['alarms', doctor(three, [{ memberId: 1n, type: 'CORRUPT' }])],
@@ -135,25 +135,26 @@ test('doctor reports the condition of every alert', async () => {
  */
 const alertsOfFailures: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   'agreement-checks.ts': { 'a backup that is not shared': ['BackupBehind'] },
-  'cluster-checks.ts': {
-    leader: ['Down', 'NoLeader', 'MemberDown'],
+  'cluster-rules.ts': {
+    'a silent leader': ['Down', 'MemberDown'],
+    'no leader': ['NoLeader'],
     quorum: ['NoLeader', 'QuorumAtRisk', 'DiskHangs'],
-    'the findings of backup-findings.ts': ['BackupNotWritten', 'BackupBehind'],
     'no list of alarms': ['NoLeader', 'WritesFail'],
-    'NOSPACE of a silent member': ['Alarm'],
-    'any other alarm': ['Alarm'],
+    'an alarm': ['Alarm'],
   },
   'history-id-check.ts': { 'two histories': ['Split'] },
   'identity-check.ts': { 'two cluster ids': ['Split'], 'two clusters with one id': ['Split'] },
-  'member-checks.ts': {
-    concerns: ['CheckFails', 'Alarm', 'MemberIsolated'],
+  'member-rules.ts': {
     reachable: ['Down', 'MemberDown', 'PeerUnreachable'],
-    service: ['NoLeader', 'MemberAlone', 'MemberLags', 'DiskHangs', 'MemberIsolated'],
     quota: ['SpaceLow'],
-    progress: ['MemberLags'],
     'a disk that fails': ['CheckFails', 'DiskHangs'],
-    flush: ['CheckFails', 'SlowDisk'],
     'a full disk': ['DiskNearlyFull'],
+    concerns: ['CheckFails', 'Alarm', 'MemberIsolated'],
+  },
+  'member-checks.ts': {
+    service: ['NoLeader', 'MemberAlone', 'MemberLags', 'DiskHangs', 'MemberIsolated'],
+    progress: ['MemberLags'],
+    flush: ['CheckFails', 'SlowDisk'],
     peers: ['PeerUnreachable', 'MemberDown'],
     clock: ['CheckFails'],
   },
@@ -162,11 +163,10 @@ const alertsOfFailures: Readonly<Record<string, Readonly<Record<string, readonly
 };
 
 test('every failure of doctor has an alert, which the tests of the rules make fire', () => {
-  const folder = 'packages/cli/src/doctor';
+  const folders = ['packages/cli/src/doctor', 'packages/admin/src/findings'];
   const files = [
-    ...readdirSync(join(root, folder)).map((name) => `${folder}/${name}`),
+    ...folders.flatMap((folder) => readdirSync(join(root, folder)).map((name) => `${folder}/${name}`)),
     'packages/cli/src/commands/doctor.ts',
-    'packages/admin/src/findings/backup-findings.ts',
   ].filter((file) => !file.endsWith('.test.ts'));
   // Every severity that is not literally `ok` or `warning` counts.
   const mayFail = /(\.found\(|(?<!readonly |found\()\b(level|severity):)(?!\s*'(ok|warning)',)/g;

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Finding } from '@quorate/admin/findings';
 import type { Alarm } from '@quorate/client';
 import { diagnosisOf, down, examined, gib, statusOf, three } from '../testing/examined-members.ts';
 import { checkCluster } from './cluster-checks.ts';
-import type { ExaminedMember, Finding } from './examination.ts';
+import type { ExaminedMember } from './examination.ts';
 import { checkMember } from './member-checks.ts';
 
 function wrong(findings: readonly Finding[]): string[] {
@@ -17,13 +18,16 @@ function nameOf(id: bigint): string {
 }
 
 test('a healthy cluster has no warnings and no failures', () => {
-  assert.deepEqual(wrong(checkCluster(three, [])), []);
+  assert.deepEqual(wrong(checkCluster(three)), []);
   assert.deepEqual(wrong(three.flatMap((member) => checkMember(member, nameOf))), []);
 });
 
 test('every warning and failure has advice, and no other finding has', () => {
   const sick = [examined(1, down), examined(2, { status: statusOf(2, { clusterId: 8n }) })];
-  const findings = [...checkCluster(sick, null), ...sick.flatMap((member) => checkMember(member, nameOf))];
+  const findings = [
+    ...checkCluster(sick, { alarms: null }),
+    ...sick.flatMap((member) => checkMember(member, nameOf)),
+  ];
   assert.ok(findings.length > 8);
   for (const { severity, advice } of findings) assert.equal(advice === null, severity === 'ok');
 });
@@ -36,7 +40,7 @@ test('a disk without a size is not shown as full', () => {
 
 test('the quorum check counts the voters that answer', () => {
   const quorum = (...members: ExaminedMember[]): string[] =>
-    wrong(checkCluster(members, [])).filter((each) => each.startsWith('quorum'));
+    wrong(checkCluster(members)).filter((each) => each.startsWith('quorum'));
   const learner = examined(4, { member: { ...examined(4).member, isLearner: true }, ...down });
   assert.deepEqual(quorum(...three, learner), []);
   assert.deepEqual(quorum(examined(1), examined(2), examined(3, down)), ['quorum warning']);
@@ -50,10 +54,7 @@ test('the quorum check counts the voters that answer', () => {
 
 test('members that only this host cannot reach are not taken for a lost majority', () => {
   const seenBy = (leader: bigint) =>
-    checkCluster(
-      [examined(1, down), examined(2, { status: statusOf(2, { leader }) }), examined(3, down)],
-      [],
-    );
+    checkCluster([examined(1, down), examined(2, { status: statusOf(2, { leader }) }), examined(3, down)]);
   const [leader, quorum] = seenBy(1n);
   assert.deepEqual([leader.severity, leader.text], ['failure', 'the leader n1 does not answer']);
   for (const { advice } of [leader, quorum]) assert.match(advice, /a majority may be running/);
@@ -62,7 +63,7 @@ test('members that only this host cannot reach are not taken for a lost majority
   assert.match(none.advice, /quorate help recover/);
   assert.match(lost.advice, /refuses writes/);
   const hung = [2, 3].map((id) => examined(id, { status: statusOf(id, { errors: ['the disk hangs'] }) }));
-  assert.match(checkCluster([examined(1), ...hung], [])[1].advice, /refuses writes/);
+  assert.match(checkCluster([examined(1), ...hung])[1].advice, /refuses writes/);
 });
 
 test('the cluster checks cover leaders, versions, cluster ids and alarms', () => {
@@ -70,12 +71,14 @@ test('the cluster checks cover leaders, versions, cluster ids and alarms', () =>
     ...member,
     status: statusOf(index + 1, { isLeader: false, leader: 0n }),
   }));
-  assert.deepEqual(wrong(checkCluster(leaderless, [])), ['leader failure']);
+  assert.deepEqual(wrong(checkCluster(leaderless)), ['leader failure']);
   const two = [examined(1), examined(2, { status: statusOf(2, { isLeader: true }) }), examined(3)];
-  assert.deepEqual(wrong(checkCluster(two, [])), ['leader warning']);
+  assert.deepEqual(wrong(checkCluster(two)), ['leader warning']);
   const mixed = [...three.slice(0, 2), examined(3, { diagnosis: diagnosisOf({ version: '0.2.0' }) })];
-  assert.deepEqual(wrong(checkCluster(mixed, [])), ['versions warning']);
-  const [alarm] = checkCluster(three, [{ memberId: 2n, type: 'NOSPACE' }]).slice(-1);
+  assert.deepEqual(wrong(checkCluster(mixed)), ['versions warning']);
+  const [alarm] = checkCluster(three, { alarms: [{ memberId: 2n, type: 'NOSPACE' }] }).filter(
+    ({ check }) => check === 'alarms',
+  );
   assert.deepEqual([alarm?.member, alarm?.severity, alarm?.text], ['n2', 'failure', 'NOSPACE']);
 });
 
@@ -121,7 +124,7 @@ test('a store without a retention learns what its history costs, and how to choo
       const history = { rule, changes, retentionMs: 86_400_000, count: 250_000 };
       return examined(at + 1, { diagnosis: diagnosisOf({ history }) });
     });
-    return JSON.stringify(checkCluster(members, []).filter(({ check }) => check === 'history'));
+    return JSON.stringify(checkCluster(members).filter(({ check }) => check === 'history'));
   };
   assert.match(
     found(9, 'default'),
@@ -136,7 +139,7 @@ test('a store without a retention learns what its history costs, and how to choo
 test('the history says how far back it reaches, which may be less than its rule', () => {
   const found = (reachMs: number): string => {
     const history = { rule: 'default', changes: 9, retentionMs: 86_400_000, count: 250_000, reachMs };
-    const findings = checkCluster([examined(1, { diagnosis: diagnosisOf({ history }) })], []);
+    const findings = checkCluster([examined(1, { diagnosis: diagnosisOf({ history }) })]);
     return findings.find(({ check }) => check === 'history').text;
   };
   assert.match(found(754_321), /^keeps the last 24 hours, .*, and now reaches back about 12 minutes$/);
@@ -155,25 +158,26 @@ test('a backup that has stopped is a failure', () => {
     problem: null,
   };
   const members = three.map((member) => ({ ...member, diagnosis: diagnosisOf({ backup }) }));
-  assert.deepEqual(wrong(checkCluster(members, [])), ['backup failure']);
+  assert.deepEqual(wrong(checkCluster(members)), ['backup failure']);
 });
 
 test('an endpoint of another cluster is a failure, even with the same cluster id', () => {
   const members = three.map((member) => ({ ...member, memberIds: [1n, 2n, 3n] }));
-  const found = (other: Partial<ExaminedMember>) =>
-    wrong(checkCluster(members, [], '', [examined(3, other)]));
+  const found = (other: Partial<ExaminedMember>) => wrong(checkCluster(members, {}, [examined(3, other)]));
   assert.deepEqual(found({ memberIds: [3n, 2n, 1n] }), []);
   assert.deepEqual(found({ status: statusOf(3, { clusterId: 8n }) }), ['identity failure']);
   assert.deepEqual(found({ status: statusOf(3, { leader: 3n }), memberIds: [3n] }), ['identity failure']);
   assert.deepEqual(found({ memberIds: [1n, 2n, 3n, 4n] }), ['identity warning']);
   assert.deepEqual(found(down), ['endpoints warning']);
-  assert.deepEqual(wrong(checkCluster(three.with(2, examined(3, { status: statusOf(2) })), [])), [
+  assert.deepEqual(wrong(checkCluster(three.with(2, examined(3, { status: statusOf(2) })))), [
     'identity warning',
   ]);
 });
 
 test('the alarm NOSPACE of a dead member is said to block all writes', () => {
-  const findings = checkCluster(three.with(2, examined(3, down)), [{ memberId: 3n, type: 'NOSPACE' }]);
+  const findings = checkCluster(three.with(2, examined(3, down)), {
+    alarms: [{ memberId: 3n, type: 'NOSPACE' }],
+  });
   assert.match(
     findings.find(({ check }) => check === 'alarms')?.advice ?? '',
     /blocks writes.*member remove n3/,
@@ -200,7 +204,6 @@ test('a member that does not see the chain of the leader does not share its back
             diagnosis: diagnosisOf({ backup, ...(backupChain !== undefined && { backupChain }) }),
           }),
         ),
-        [],
       ),
     );
   assert.deepEqual(found('b', 'b', undefined), []);
@@ -226,7 +229,7 @@ function findWithoutUrls(
     examined(3, { ...unasked, ...third }),
   ].map((each) => ({ ...each, member: { ...each.member, clientUrls: [] } }));
   return [
-    ...checkCluster(members, alarms),
+    ...checkCluster(members, { alarms }),
     ...members.flatMap((member) => checkMember(member, nameOf, 0, { members, hasSecret: false })),
   ];
 }

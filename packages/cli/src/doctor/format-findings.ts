@@ -1,8 +1,8 @@
+import type { Finding } from '@quorate/admin/findings';
 import type { Context } from '../context.ts';
 import { shownMessage } from '../format/cells.ts';
 import { formatTable } from '../format/table.ts';
 import { styled } from '../output.ts';
-import type { Finding } from './examination.ts';
 import { queuesCheck } from './queue-check.ts';
 
 const marks = { ok: ['green', 'ok'], warning: ['yellow', 'warning'], failure: ['red', 'FAILED'] } as const;

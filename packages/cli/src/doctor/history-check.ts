@@ -1,6 +1,7 @@
+import { Check, type Finding } from '@quorate/admin/findings';
 import type { MemberDiagnosis } from '@quorate/client';
 import { counted, formatBytes } from '../format/units.ts';
-import { Check, type ExaminedMember, type Finding } from './examination.ts';
+import type { ExaminedMember } from './examination.ts';
 
 type History = NonNullable<MemberDiagnosis['history']>;
 

@@ -1,5 +1,5 @@
+import { Check, type Finding, partiesBy } from '@quorate/admin/findings';
 import { formatId } from '../format/units.ts';
-import { Check, type Finding, partiesBy } from './examination.ts';
 import type { Answer } from './survey.ts';
 
 const advice =

@@ -1,6 +1,6 @@
+import { Check, type Finding, partiesBy } from '@quorate/admin/findings';
 import type { LocatedMember } from '../connection/located-member.ts';
 import { formatId } from '../format/units.ts';
-import { Check, type Finding, partiesBy } from './examination.ts';
 import { commonHistoryId, findTwoTimelines } from './history-id-check.ts';
 import { adviceForRunning } from './silence-advice.ts';
 import type { Answer } from './survey.ts';

@@ -1,15 +1,9 @@
+import { Check, judgeMember, type Finding } from '@quorate/admin/findings';
 import type { MemberDiagnosis, MemberStatus } from '@quorate/client';
-import { levelOf, limits, notJoinedReason } from '@quorate/text/findings';
-import { formatBytes } from '../format/units.ts';
-import {
-  Check,
-  doctorLimits,
-  type ExaminedMember,
-  type Finding,
-  runsUnasked,
-  type Surroundings,
-} from './examination.ts';
-import { adviceByPeers, adviceForOtherTimeline, adviceForPeer, adviceForRunning } from './silence-advice.ts';
+import { levelOf, limits } from '@quorate/text/findings';
+import { doctorLimits, type ExaminedMember, runsUnasked, type Surroundings } from './examination.ts';
+import { clusterFacts, memberFacts } from './cluster-checks.ts';
+import { adviceForOtherTimeline, adviceForPeer } from './silence-advice.ts';
 
 /** Checks one member. `nameOf` returns the name of any member. `committed` is an index that it should have applied. */
 export function checkMember(
@@ -19,55 +13,31 @@ export function checkMember(
   surroundings: Surroundings = { members: [], hasSecret: false },
 ): readonly Finding[] {
   const { name, status, diagnosis, problem, endpoint } = member;
+  const shared = judgeMember(memberFacts(member, surroundings), clusterFacts(surroundings));
   if (runsUnasked(member, surroundings.members)) {
     const text =
       'answers the other members. It has no client URL: to examine it, run the command on its host';
-    return [new Check('reachable', name).ok(text), ...checkService(member)];
+    return [new Check('reachable', name).ok(text), ...checkService(member), ...shared];
   }
-  if (status === null) return [checkSilent(member, surroundings)];
+  if (status === null) return shared;
   const findings = [
     new Check('reachable', name).ok(`answers at ${endpoint}`),
     ...checkService(member),
-    checkSpace(name, status),
     checkProgress(name, status, committed),
   ];
   if (diagnosis === null) {
     const text = `could not be examined: ${problem ?? 'no answer'}`;
     const advice = 'Run the command again, or upgrade the member.';
-    return [...findings, new Check('diagnosis', name).found('warning', text, advice)];
+    return [...findings, ...shared, new Check('diagnosis', name).found('warning', text, advice)];
   }
   return [
     ...findings,
-    ...checkDisk(name, diagnosis.disk),
+    ...checkFlush(name, diagnosis.disk),
     ...checkPeers(member, diagnosis, nameOf, surroundings),
     checkClock(name, diagnosis, nameOf),
-    ...checkPlaintext(name, diagnosis),
     ...showPriority(name, diagnosis),
-    ...(diagnosis.concerns ?? []).map(({ check, isFailure, text, advice }) =>
-      // A line of the log may quote a caller, who must not control the terminal.
-      new Check(check, name).found(
-        isFailure ? 'failure' : 'warning',
-        text.replaceAll(/\p{Cc}/gu, ' '),
-        advice,
-      ),
-    ),
+    ...shared,
   ];
-}
-
-function checkSilent(member: ExaminedMember, { members, hasSecret }: Surroundings): Finding {
-  const { name, endpoint, problem } = member;
-  const waiting = notJoinedReason(problem ?? '');
-  const where = endpoint === null ? '' : ` at ${endpoint}`;
-  const text = waiting === null ? `does not answer${where}: ${problem}` : `waits to join${where}: ${waiting}`;
-  const replace = hasSecret
-    ? 'If its data is lost, start it as usual: it joins again by itself. If its host is lost, use "quorate member remove", and start a new one with the secret.'
-    : 'If it is lost for good, use "quorate member remove" and then "quorate member add".';
-  const advice =
-    adviceForRunning(member, hasSecret) ??
-    adviceForOtherTimeline(member, members) ??
-    adviceByPeers(member, members) ??
-    `Start the member and read its log. ${replace}`;
-  return new Check('reachable', name).found('failure', text, advice);
 }
 
 function checkService({ name, service }: ExaminedMember): readonly Finding[] {
@@ -94,25 +64,6 @@ function showPriority(name: string, { leaderPriority = 0 }: MemberDiagnosis): re
   return [new Check('priority', name).ok(`${leaderPriority}: ${effect}`)];
 }
 
-function checkPlaintext(name: string, { plaintextUrls }: MemberDiagnosis): readonly Finding[] {
-  if (plaintextUrls.length === 0) return [];
-  const text = `no TLS at ${plaintextUrls.join(', ')}: anyone on the network can read and change everything`;
-  const advice =
-    'Make certificates with "quorate certs create" and use https:// URLs, unless you trust the network completely.';
-  return [new Check('tls', name).found('warning', text, advice)];
-}
-
-function checkSpace(name: string, { databaseInUseBytes, quotaBytes }: MemberStatus): Finding {
-  if (quotaBytes === 0)
-    return new Check('quota', name).ok(`${formatBytes(databaseInUseBytes)} in use, no quota`);
-  const text = `${formatBytes(databaseInUseBytes)} of ${formatBytes(quotaBytes)} in use`;
-  const severity = levelOf(databaseInUseBytes / quotaBytes, limits.quotaUsed);
-
-  const advice =
-    'Delete keys and compact, or raise --quota-backend-bytes, before the cluster refuses writes that need space.';
-  return new Check('quota', name).found(severity, text, advice);
-}
-
 function checkProgress(
   name: string,
   { appliedIndex, commitIndex }: MemberStatus,
@@ -125,27 +76,12 @@ function checkProgress(
   return new Check('progress', name).found(severity, text, advice);
 }
 
-function checkDisk(name: string, disk: MemberDiagnosis['disk']): readonly Finding[] {
-  const { dataDirectory, freeBytes, totalBytes, flushMs, problem } = disk;
-  if (problem !== null) {
-    const advice = `Check the volume of ${dataDirectory} and access to it, on the host of ${name}. If the disk is lost, replace the member.`;
-    return [new Check('disk', name).found('failure', problem, advice)];
-  }
+function checkFlush(name: string, { flushMs, problem }: MemberDiagnosis['disk']): readonly Finding[] {
+  if (problem !== null) return [];
   const median = flushMs.toSorted((a, b) => a - b)[Math.floor(flushMs.length / 2)] ?? 0;
-  const slowest = Math.max(...flushMs);
-  const flushText = `a flush takes ${median.toFixed(1)} ms, at most ${slowest.toFixed(1)} ms`;
-  const flush = levelOf(median, doctorLimits.flushMs);
-  const roomText =
-    totalBytes === 0
-      ? 'the file system reports no size'
-      : `${formatBytes(freeBytes)} of ${formatBytes(totalBytes)} free`;
-  const room = totalBytes === 0 ? 'ok' : levelOf(1 - freeBytes / totalBytes, limits.diskUsed);
-  const flushAdvice = 'Every write waits for a flush: use a faster local disk that no other program uses.';
-  const roomAdvice = `Free space on the disk of ${dataDirectory}: a member stops when its disk is full.`;
-  return [
-    new Check('flush', name).found(flush, flushText, flushAdvice),
-    new Check('disk', name).found(room, roomText, roomAdvice),
-  ];
+  const text = `a flush takes ${median.toFixed(1)} ms, at most ${Math.max(...flushMs).toFixed(1)} ms`;
+  const advice = 'Every write waits for a flush: use a faster local disk that no other program uses.';
+  return [new Check('flush', name).found(levelOf(median, doctorLimits.flushMs), text, advice)];
 }
 
 function checkPeers(

@@ -1,4 +1,5 @@
-import { Check, type ExaminedMember, type Finding } from './examination.ts';
+import { Check, type Finding } from '@quorate/admin/findings';
+import type { ExaminedMember } from './examination.ts';
 
 /** The line about the backup, if the other `findings` have none. Having no backup is no fault. */
 export function showMissingBackup(

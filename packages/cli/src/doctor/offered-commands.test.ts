@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { test } from 'node:test';
+import { Check } from '@quorate/admin/findings';
 import { shellWord } from '@quorate/text';
 import { alarmAdvice, silentAlarmAdvice } from '@quorate/text/findings';
 import { diagnosisOf, examined } from '../testing/examined-members.ts';
-import { Check } from './examination.ts';
 import { addressCommands } from './offered-commands.ts';
 
 const directory = resolve('/work dir');

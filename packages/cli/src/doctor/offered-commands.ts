@@ -1,9 +1,10 @@
 import { resolve } from 'node:path';
+import type { Finding } from '@quorate/admin/findings';
 import { shellWord } from '@quorate/text';
 import { type ConnectionOptions, defaultEndpoints, endpointsOf } from '../connection/connection.ts';
 import { loginName } from '../connection/login-name.ts';
 import type { Context } from '../context.ts';
-import type { ExaminedMember, Finding } from './examination.ts';
+import type { ExaminedMember } from './examination.ts';
 
 /** A command that sends requests, up to its closing quotation mark. Its arguments may be quoted for a shell. */
 const request =

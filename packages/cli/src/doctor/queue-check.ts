@@ -1,3 +1,4 @@
+import { Check, type Finding } from '@quorate/admin/findings';
 import {
   defaultPrefix,
   type ExaminedQueue,
@@ -10,7 +11,6 @@ import { type QuorateClient, QuorateError } from '@quorate/client';
 import { shown } from '../format/cells.ts';
 import { titlesOf } from '../format/queue-text.ts';
 import { counted } from '../format/units.ts';
-import { Check, type Finding } from './examination.ts';
 
 /** The name of the check. Its findings only inform, so their severity is always `ok`. */
 export const queuesCheck = 'queues';

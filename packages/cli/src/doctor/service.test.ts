@@ -34,7 +34,7 @@ test('a voter that answers but is out of service is a failure, and does not coun
     failures.map(({ text }) => text),
     ['is out of service: it knows no leader'],
   );
-  assert.match(checkCluster(three.with(2, stuck), [])[1].text, /^2 of 3 voters serve, .* writes stop$/);
+  assert.match(checkCluster(three.with(2, stuck))[1].text, /^2 of 3 voters serve, .* writes stop$/);
 });
 
 test('at an address that all members share, none answers for itself, and the leader need not answer', () => {
@@ -49,7 +49,7 @@ test('at an address that all members share, none answers for itself, and the lea
     [false, false, false],
   );
   assert.deepEqual(
-    checkCluster(shared, []).filter(({ severity }) => severity === 'failure'),
+    checkCluster(shared).filter(({ severity }) => severity === 'failure'),
     [],
   );
 });

@@ -41,7 +41,7 @@ test('the firewall is blamed only if nothing is known to run at the peer', () =>
 
 test('with a secret, nothing advises member add', () => {
   assert.doesNotMatch(adviceFor('the peer is not connected', down), /member add/);
-  assert.doesNotMatch(JSON.stringify(checkCluster([examined(1)], [], '', [], true)), /member add/);
+  assert.doesNotMatch(JSON.stringify(checkCluster([examined(1)], {}, [], true)), /member add/);
 });
 
 test('a member with another timeline is named as such, whether it runs or has stopped', () => {

@@ -1,6 +1,6 @@
+import { Check, type Finding } from '@quorate/admin/findings';
 import type { MemberStatus } from '@quorate/client';
 import { alarmAdvice, isStaleMessage } from '@quorate/text/findings';
-import { Check, type Finding } from './examination.ts';
 
 /** A failure for each alarm STALE. The member that has applied most decides, because another may have missed the alarm's end. */
 export function findStale(answers: readonly { readonly status: MemberStatus | null }[]): readonly Finding[] {

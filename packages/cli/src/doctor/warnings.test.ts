@@ -66,7 +66,7 @@ const checks: Readonly<Record<string, readonly (string | null)[]>> = {
 };
 
 const packages = join(import.meta.dirname, '../../..');
-const sources = ['api', 'backup', 'cli', 'replica', 'server']
+const sources = ['admin', 'api', 'backup', 'cli', 'replica', 'server']
   .flatMap((name) =>
     readdirSync(join(packages, name, 'src'), { recursive: true, encoding: 'utf8' }).map(
       (file) => `${name}/src/${file.replaceAll('\\', '/')}`,
@@ -88,7 +88,7 @@ test('every warning of a member is standing, or is listed with the check that re
 
 test('doctor has every listed check', () => {
   const known = sources
-    .filter(({ file }) => /\/(doctor|diagnosis)\//.test(file))
+    .filter(({ file }) => /\/(doctor|diagnosis|findings)\//.test(file))
     .flatMap(({ text }) => text.match(/(?<=Check\('|check: ')[^']+/g) ?? []);
   for (const check of Object.values(checks).flat())
     assert.ok(check === event || known.includes(check), String(check));

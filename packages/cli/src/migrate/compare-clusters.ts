@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
+import { Check, type Finding } from '@quorate/admin/findings';
 import type { CallOptions, KeyValue, QuorateClient } from '@quorate/client';
 import { printable } from '@quorate/text/printable';
 import { CliError } from '../cli-error.ts';
-import { Check, type Finding } from '../doctor/examination.ts';
 import type { ProgressLine } from '../format/progress-line.ts';
 import { shown } from '../format/cells.ts';
 import { counted, formatId } from '../format/units.ts';

@@ -1,4 +1,5 @@
 import { basename, join } from 'node:path';
+import { Check, type Finding } from '@quorate/admin/findings';
 import { fileWarnings } from '@quorate/backup/files';
 import { openSource } from '@quorate/backup/source';
 import { openFile } from '@quorate/protocol/runtime';
@@ -6,7 +7,6 @@ import type { EtcdSummary } from '@quorate/server';
 import { restore } from '@quorate/server/restore';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { CliError } from '../cli-error.ts';
-import { Check, type Finding } from '../doctor/examination.ts';
 import type { ProgressLine } from '../format/progress-line.ts';
 import { counted, formatBytes } from '../format/units.ts';
 import { checkLaterWrites } from './later-writes.ts';

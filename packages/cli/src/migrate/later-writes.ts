@@ -1,5 +1,5 @@
+import { Check, type Finding } from '@quorate/admin/findings';
 import { printable } from '@quorate/text/printable';
-import { Check, type Finding, type Severity } from '../doctor/examination.ts';
 import { counted } from '../format/units.ts';
 import { hasCode, type ClusterReader } from './cluster-reader.ts';
 
@@ -13,7 +13,7 @@ import { hasCode, type ClusterReader } from './cluster-reader.ts';
 export async function checkLaterWrites(
   source: ClusterReader,
   revision: number,
-  severity: Severity,
+  severity: Finding['severity'],
   overwritable: readonly string[] = [],
 ): Promise<Finding> {
   const check = new Check('later writes');

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { Check, type Finding } from '@quorate/admin/findings';
 import type { ClusterMember } from '@quorate/client';
 import {
   ConfigurationError,
@@ -9,7 +10,6 @@ import {
 import { readConfiguration } from '@quorate/server/read-configuration';
 import { usageError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
-import { Check, type Finding } from '../doctor/examination.ts';
 import { formatId, parseCount } from '../format/units.ts';
 import type { MigrateOptions } from './migrate-options.ts';
 import { metricOf, type SourceFacts } from './source-facts.ts';

@@ -1,6 +1,6 @@
+import type { Finding } from '@quorate/admin/findings';
 import { CliError, usageError } from '../cli-error.ts';
 import { type ConnectionOptions, tlsOf } from '../connection/connection.ts';
-import type { Finding } from '../doctor/examination.ts';
 import { formatFindings } from '../doctor/format-findings.ts';
 import { counted, parseCount, parseDuration } from '../format/units.ts';
 import type { Invocation } from '../invocation.ts';

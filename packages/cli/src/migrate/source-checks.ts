@@ -1,5 +1,5 @@
+import { Check, type Finding } from '@quorate/admin/findings';
 import type { ServerConfiguration } from '@quorate/server/configuration';
-import { Check, type Finding } from '../doctor/examination.ts';
 import { counted, formatBytes, formatId } from '../format/units.ts';
 import { type ClusterReader, hasCode } from './cluster-reader.ts';
 import { metricOf, type SourceFacts } from './source-facts.ts';

@@ -1,4 +1,4 @@
-import type { BackupMoment, BackupState, Setting } from '@quorate/admin/findings';
+import type { BackupMoment, BackupState, Concern, Setting } from '@quorate/admin/findings';
 import type { Api } from './api.ts';
 import { idOf, numberOf } from './json-values.ts';
 import { method } from './method.ts';
@@ -62,6 +62,8 @@ export type MemberState = {
   readonly backupLoss?: string | undefined;
   /** Only administrators get them. */
   readonly settings?: readonly Setting[];
+  /** Only administrators get them, and not from releases before 3.0.0. */
+  readonly concerns?: readonly Concern[] | undefined;
   readonly samples: readonly Sample[];
 };
 
@@ -119,7 +121,9 @@ type JsonState = Json<
   readonly plaintext_urls?: readonly string[];
   readonly backup?: JsonBackup;
   readonly settings?: { readonly options?: readonly Partial<Setting>[] };
+  readonly concerns?: { readonly found?: readonly JsonConcern[] };
 };
+type JsonConcern = Json<'check' | 'text' | 'advice'> & { readonly is_failure?: boolean };
 type JsonBackup = Json<'url' | 'key_id' | 'retention_ms' | 'age_ms' | 'problem'> & {
   readonly is_writer?: boolean;
   readonly is_age_exact?: boolean;
@@ -200,8 +204,13 @@ function stateOf(json: JsonState): MemberState {
     backup: json.backup === undefined ? null : backupOf(json.backup),
     backupLoss: json.backup_loss,
     settings: (json.settings?.options ?? []).map((each) => ({ name: '', effect: '', argument: '', ...each })),
+    concerns: json.concerns && (json.concerns.found ?? []).map(concernOf),
     samples: (json.samples ?? []).map(sampleOf),
   };
+}
+
+function concernOf({ check = '', is_failure = false, text = '', advice = '' }: JsonConcern): Concern {
+  return { check, isFailure: is_failure, text, advice };
 }
 
 function backupOf(json: JsonBackup): BackupState {

@@ -7,7 +7,8 @@ import { Notice } from '../../components/notice.tsx';
 import { shellCommand } from '../../components/shell-command.ts';
 import { Table } from '../../components/table.tsx';
 import { formatBytes, formatCount, formatSpan } from '../../components/units.ts';
-import { findingsOnBackup } from '../cluster/health.ts';
+import { findingsOf } from '../cluster/findings.ts';
+import { remarksOn } from '../cluster/health.ts';
 import { leaderOf } from '../cluster/quorum.ts';
 import type { PageProps } from '../page.ts';
 import { coverageOf } from './coverage.ts';
@@ -36,15 +37,16 @@ export function BackupsPage({ api }: PageProps) {
         <Notice title="No backup is written now" error={new Error('No leader answers.')} />
       )}
       {report &&
-        findingsOnBackup(report).map(
-          ({ level, text, advice }) =>
-            level !== 'ok' && (
+        remarksOn(report, findingsOf(report, Date.now())).map(
+          ({ check, member, severity, text, advice }) =>
+            check === 'backup' && (
               <div key={text} class="notice" role="alert">
                 <strong>
-                  {level === 'failure' ? 'Failure' : 'Warning'}: {text}
+                  {severity === 'failure' ? 'Failure' : 'Warning'}
+                  {member && ` (${member})`}: {text}
                 </strong>
                 <p>
-                  <Advice text={advice} />
+                  <Advice text={advice ?? ''} />
                 </p>
               </div>
             ),

@@ -1,4 +1,4 @@
-import { alarmAdvice, type AlarmType, isStaleMessage } from '@quorate/text/findings';
+import { alarmAdvice, isStaleMessage } from '@quorate/text/findings';
 import type { Api } from '../../api/api.ts';
 import type { ClusterReport, MemberReport } from '../../api/cluster-report.ts';
 import { may } from '../../api/rights.ts';
@@ -10,6 +10,7 @@ import { Name } from '../../components/name.tsx';
 import { CompactDialog } from '../usage/compact-dialog.tsx';
 import { LargestPrefixes } from '../usage/largest-prefixes.tsx';
 import { changeAlarm, jsonId, memberStatus } from './cluster-methods.ts';
+import { knownAlarm } from './findings.ts';
 import { Changed, useAsk } from './questions.tsx';
 import { nameOf } from './quorum.ts';
 
@@ -110,7 +111,7 @@ function Alarm({ api, report, member, type }: AlarmProps) {
         <Name text={nameOf(member)} /> has raised the alarm {type}
       </strong>
       <p>
-        <Advice text={alarmAdvice[isKnown(type) ? type : 'UNKNOWN']} />
+        <Advice text={alarmAdvice[knownAlarm(type)]} />
       </p>
       {type === 'NOSPACE' && <LargestPrefixes api={api} />}
       <div class="actions">
@@ -123,8 +124,4 @@ function Alarm({ api, report, member, type }: AlarmProps) {
       </div>
     </section>
   );
-}
-
-function isKnown(type: string): type is AlarmType {
-  return Object.hasOwn(alarmAdvice, type);
 }

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MemberReport } from '../../api/cluster-report.ts';
 import { leadershipAfter, unknownLeadership } from './failover.ts';
-import { healthOf } from './health.ts';
-import { memberOf, reportOf, silentMember, stateOf } from './testing/reports.ts';
+import { bannerOf, memberOf, reportOf, silentMember, stateOf } from './testing/reports.ts';
 
 const before = [1, 2, 3].map((number) => memberOf(number));
 const after = [1, 2, 3].map((number) => memberOf(number, { state: stateOf({ leader: '2', term: 8 }) }));
@@ -32,19 +31,19 @@ test('neither a handover nor a late report is a failover', () => {
 });
 
 test('a leader that does not answer is not said to lead', () => {
-  assert.match(healthOf(reportOf(...withoutFirst(before))).explanation, /still follow m1\. If it is down/);
+  assert.match(bannerOf(reportOf(...withoutFirst(before))).lines[0] ?? '', /the leader m1 does not answer/);
 });
 
 test('a member that may be cut off declares neither the leader nor the cluster dead', () => {
   const alone = [memberOf(2), silentMember(1), silentMember(3)];
   assert.equal(failoverIn(before, alone), null);
-  assert.equal(healthOf(reportOf(...alone)).sentence, 'The cluster cannot write, or m2 is cut off from it.');
+  assert.equal(bannerOf(reportOf(...alone)).sentence, 'The cluster cannot write, or m2 is cut off from it.');
 });
 
 test('the banner and the steps show a space at the end of a name', () => {
   const named = (members: MemberReport[]) => members.map((each) => ({ ...each, name: `${each.name} ` }));
   const failover = failoverIn(named(before), named(withoutFirst(after)));
   assert.deepEqual([failover?.lost.name, failover?.successor?.name], ['m1\\x20', 'm2\\x20']);
-  const { sentence, explanation } = healthOf(reportOf(...named(withoutFirst(after))));
+  const { sentence, explanation } = bannerOf(reportOf(...named(withoutFirst(after))));
   assert.match(`${sentence} ${explanation}`, /m1\\x20 does not answer.*m2\\x20 leads/);
 });

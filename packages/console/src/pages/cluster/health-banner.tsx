@@ -5,7 +5,7 @@ import type { ClusterReport, MemberReport } from '../../api/cluster-report.ts';
 import { Advice } from '../../components/advice.tsx';
 import { formatSpan, formatTime } from '../../components/units.ts';
 import { useNow } from '../../components/use-now.ts';
-import { type Health, healthOf, linesOnBackup, type Remark, remarksOn, remarksOnVersion } from './health.ts';
+import { type Health, healthOf, labelOf, remarksOn } from './health.ts';
 import { OtherConsoles } from './other-consoles.tsx';
 import { memberWithOrigin, shownNameOf } from './quorum.ts';
 import type { ClusterView } from './use-cluster.ts';
@@ -16,8 +16,6 @@ type HealthBannerProps = {
   readonly error: Error | null;
   /** Whether the last reporter may be another member than the one that is silent now. */
   readonly isBalanced: boolean;
-  /** What to say while the report is fresh. Default: how the cluster is. */
-  readonly verdict?: { readonly health: Health; readonly lines: readonly Remark[] };
 };
 
 /** A report comes each second, and takes two more if a member does not answer. */
@@ -25,10 +23,9 @@ const freshMs = 8_000;
 
 /** Says how the cluster is, or since when that is not known. */
 export function HealthBanner({
-  view: { report, versions, receivedMs },
+  view: { report, findings, receivedMs },
   error,
   isBalanced,
-  verdict,
 }: HealthBannerProps) {
   const nowMs = useNow();
   const isFresh = error === null && nowMs - receivedMs < freshMs;
@@ -43,18 +40,14 @@ export function HealthBanner({
       </Banner>
     );
   }
-  const { health, lines } = verdict ?? {
-    health: healthOf(report),
-    lines: [...remarksOn(report, receivedMs), ...remarksOnVersion(versions), ...linesOnBackup(report)],
-  };
   return (
-    <Banner {...health}>
+    <Banner {...healthOf(report, findings)}>
       <ul>
-        {lines.map(({ level, text, advice }) => (
-          <li key={text} class={level}>
-            <Advice text={text} />{' '}
+        {remarksOn(report, findings).map((remark) => (
+          <li key={remark.text} class={remark.severity}>
+            <strong>{labelOf(remark)}:</strong> <Advice text={`${remark.text.replace(/\.$/, '')}.`} />{' '}
             <span class="muted">
-              <Advice text={advice} />
+              <Advice text={remark.advice ?? ''} />
             </span>
           </li>
         ))}

@@ -1,131 +1,147 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { healthOf, linesOnBackup, remarksOn } from './health.ts';
-import { memberOf, reportOf, silentMember, stateOf } from './testing/reports.ts';
+import { alarmAdvice } from '@quorate/text/findings';
+import type { MemberState } from '../../api/cluster-report.ts';
+import { bannerOf, memberOf, reportOf, silentMember, stateOf } from './testing/reports.ts';
 
 const dayMs = 86_400_000;
 const leaderless = { state: stateOf({ leader: null, term: 8 }) };
+const moment = { revision: 50, timeMs: 0 };
+const backup = {
+  ...{ url: 's3://b', keyId: null, retentionMs: 1, isWriter: true, ageMs: 0 },
+  ...{ problem: null, oldest: moment, newest: moment },
+};
+
+const bannerWith = (...states: Partial<MemberState>[]) =>
+  bannerOf(reportOf(...states.map((each, at) => memberOf(at + 1, { state: stateOf(each) }))));
+const concern = (check: string, text: string, isFailure = false) => ({ check, isFailure, text, advice: '' });
 
 test('one sentence says how the cluster is', () => {
+  const three = [memberOf(1), memberOf(2), memberOf(3)];
   const cases = [
-    [reportOf(memberOf(1), memberOf(2), memberOf(3)), 'ok', /is healthy.*m1 leads\. 1 voter may fail/],
+    [three, 'ok', /is healthy.*m1 leads.* 1 more member may be lost/],
     [
-      reportOf(memberOf(1), memberOf(2), silentMember(3)),
-      'warning',
-      /m3 does not answer.*One more failure stops/,
-    ],
-    [
-      reportOf(memberOf(1), memberOf(2), memberOf(3), silentMember(4), memberOf(5)),
-      'warning',
-      /m4 does not answer.*1 more voter may fail/,
-    ],
-    [reportOf(memberOf(1), memberOf(2)), 'warning', /no member may fail/],
-    [reportOf(memberOf(1)), 'warning', /only one voter/],
-    [
-      reportOf(memberOf(2, leaderless), memberOf(3, leaderless), silentMember(1)),
+      three.with(2, silentMember(3)),
       'failure',
-      /No member leads/,
+      /works, but m3 does not answer.*if one more is lost, writes stop/,
     ],
+    [[...three, silentMember(4), memberOf(5)], 'failure', /m4 does not answer.*1 more member may be lost/],
     [
-      reportOf(memberOf(2, leaderless), silentMember(1), silentMember(3)),
+      [...three, silentMember(4, { isLearner: true })],
       'failure',
-      /cannot write.*Only 1 of 3 voters answers, and writes need 2/,
+      /works, but m4 does not answer.*3 of 3 voters/,
     ],
-    [reportOf(memberOf(1, { alarms: ['NOSPACE'] }), memberOf(2), memberOf(3)), 'failure', /no space/],
-    [reportOf(memberOf(1), memberOf(2, { alarms: ['CORRUPT'] }), memberOf(3)), 'failure', /damaged/],
-    [reportOf(memberOf(1, { alarms: ['STALE'] })), 'failure', /lacks acknowledged writes/],
+    [three.with(0, silentMember(1)), 'failure', /works, but m1 does not answer/],
+    [three.slice(0, 2), 'warning', /writes stop when 1 of these 2 voters is lost/],
+    [
+      [memberOf(1), memberOf(2, { isLearner: true })],
+      'warning',
+      /if this member is lost, the cluster is lost/,
+    ],
+    [[memberOf(2, leaderless), memberOf(3, leaderless), silentMember(1)], 'failure', /^No member leads/],
+    [
+      [memberOf(2, leaderless), silentMember(1), silentMember(3)],
+      'failure',
+      /cannot write.*1 of 3 voters answers, 2 are needed/,
+    ],
+    [three.with(0, memberOf(1, { alarms: ['NOSPACE'] })), 'failure', /no space/],
+    [three.with(1, memberOf(2, { alarms: ['CORRUPT'] })), 'failure', /damaged/],
+    [[memberOf(1, { alarms: ['STALE'] })], 'failure', /lacks acknowledged writes/],
   ] as const;
-  for (const [report, level, text] of cases) {
-    const { sentence, explanation, ...health } = healthOf(report);
-    assert.match(`${sentence} ${explanation}`, text);
-    assert.equal(health.level, level);
+  for (const [members, level, text] of cases) {
+    const { sentence, explanation, lines, ...banner } = bannerOf(reportOf(...members));
+    assert.match([sentence, explanation, ...lines].join(' '), text);
+    assert.equal(banner.level, level);
   }
 });
 
-test('learners and new members do not count as failures', () => {
-  const others = [memberOf(3), silentMember(4, { name: '', isLearner: true })];
-  assert.equal(healthOf(reportOf(memberOf(1), memberOf(2), ...others)).level, 'ok');
-  const learner = silentMember(4, { isLearner: true });
-  assert.match(
-    healthOf(reportOf(memberOf(1), memberOf(2), memberOf(3), learner)).sentence,
-    /m4 does not answer/,
-  );
-});
-
-test('a leader that another member follows still leads, although the reporter does not reach it', () => {
-  assert.equal(healthOf(reportOf(memberOf(2), memberOf(3), silentMember(1))).level, 'warning');
-});
-
-test('remarks say what deserves attention, and what to do', () => {
-  const quiet = reportOf(memberOf(1), memberOf(2), memberOf(3));
-  assert.deepEqual(remarksOn(quiet, 0), []);
-  const texts = remarksOn(
+test('remarks say what deserves attention, the most urgent first', () => {
+  assert.deepEqual(bannerWith({}, {}, {}).lines, []);
+  const { lines } = bannerOf(
     reportOf(
       memberOf(1, { state: stateOf({ version: '0.2.0', certificatesUntilMs: 3 * dayMs }) }),
       memberOf(2, { state: stateOf({ sizeInUseBytes: 1.9 * 1024 ** 3 }) }),
-      memberOf(3, { state: stateOf({ diskFreeBytes: 1024 ** 3 }) }),
-      silentMember(4, { name: '' }),
+      memberOf(3, { state: stateOf({ diskFreeBytes: 1024 ** 3, plaintextUrls: ['http://0.0.0.0:2379'] }) }),
+      silentMember(4, { name: '', isLearner: true }),
     ),
-    0,
-  ).map(({ level, text }) => `${level}: ${text}`);
-  assert.deepEqual(texts, [
-    'failure: The disk of m3 has only 1 GiB left.',
-    'warning: A certificate of m1 expires in 3 d.',
-    'warning: m2 uses 95 % of its quota.',
-    'warning: The new member at http://10.0.0.4:2380 has not started yet.',
-    'warning: The members run different releases: 0.2.0 on m1, 0.1.0 on m2 and m3.',
-    'warning: The cluster has 4 voters, which survive no more failures than 3.',
+  );
+  assert.deepEqual(lines, [
+    'failure: disk (m3): 1 GiB of 100 GiB free',
+    'failure: reachable (4): does not answer at http://10.0.0.4:2380: it has not started yet',
+    'warning: versions: members run different releases (m1: 0.2.0; m2, m3: 0.1.0)',
+    'warning: certificate (m1): a certificate expires in 3 d',
+    'warning: quota (m2): 1.9 GiB of 2 GiB in use',
+    'warning: tls (m3): no TLS at http://0.0.0.0:2379: anyone on the network can read and change everything',
   ]);
 });
 
-test('a remark names the URLs that other hosts reach without TLS', () => {
-  const exposed = memberOf(2, { state: stateOf({ plaintextUrls: ['http://0.0.0.0:2379'] }) });
-  assert.deepEqual(
-    remarksOn(reportOf(memberOf(1), exposed, memberOf(3)), 0).map(({ text }) => text),
-    ['Anyone on the network can read and change everything: there is no TLS on m2 (http://0.0.0.0:2379).'],
+test('an even number of voters is explained by the losses that stop writes', () => {
+  const [{ text, advice }] = bannerWith({}, {}, {}, {}).remarks;
+  assert.match(
+    text,
+    /: writes stop when 2 of these 4 voters are lost, just as they would with only 3 voters$/,
   );
+  assert.equal(advice, 'Use an odd number of voters: with 5, writes go on after the loss of 2.');
 });
 
 test('a member whose disk hangs is named, and does not count for the quorum', () => {
-  const report = reportOf(memberOf(1), memberOf(2, { state: stateOf({ diskHungMs: 5_000 }) }), memberOf(3));
-  assert.deepEqual(healthOf(report), {
-    level: 'warning',
-    sentence: 'The cluster works, but the disk of m2 does not answer.',
-    explanation: 'One more failure stops writes. m1 leads.',
-  });
-  assert.match(remarksOn(report, 0)[0]?.text ?? '', /^The disk of m2 hangs: .* for 5 s\.$/);
+  assert.deepEqual(bannerWith({}, { diskHungMs: 5_000 }, {}).lines, [
+    'failure: disk (m2): the disk hangs: a write to the log has had no answer for 5 s',
+    'warning: quorum: 2 of 3 voters serve, 2 are needed: if one more is lost, writes stop',
+  ]);
 });
 
 test('remarks name a setting that differs, and the alarm of a dead member', () => {
   const audited = (number: number, effect: string) =>
     memberOf(number, { state: stateOf({ settings: [{ name: 'audit-log', effect, argument: '' }] }) });
-  const report = reportOf(audited(1, 'set'), audited(2, 'not set'), silentMember(3, { alarms: ['NOSPACE'] }));
-  const [, alarm, setting] = remarksOn(report, 0);
-  assert.match(alarm?.advice ?? '', /^m3 does not answer, .* blocks writes/);
-  assert.equal(setting?.text, 'The option --audit-log differs (m1: set; m2: not set).');
+  const dead = silentMember(3, { name: 'm3 ', alarms: ['NOSPACE'] });
+  const { remarks, lines } = bannerOf(reportOf(audited(1, 'set'), audited(2, 'not set'), dead));
+  assert.match(remarks[0]?.advice ?? '', /does not answer, .* blocks writes.*member remove 'm3 '/);
+  assert.equal(lines.at(-1), 'warning: settings: --audit-log differs (m1: set; m2: not set)');
 });
 
-test('a cluster is healthy only if its backup is, and a finding keeps the case of a name', () => {
-  const moment = { revision: 50, timeMs: 0 };
-  const backup = {
-    url: 's3://b',
-    keyId: null,
-    retentionMs: 1,
-    isWriter: true,
-    ageMs: 0,
-    problem: null,
-    oldest: moment,
-    newest: moment,
+test('a cluster is healthy only if its backup is', () => {
+  assert.equal(bannerWith({ backup }, { backup }, { backup }).level, 'ok');
+  const { level, sentence } = bannerWith({}, { backup }, { backup });
+  assert.deepEqual([level, sentence], ['failure', 'The cluster works, but needs attention.']);
+  assert.deepEqual(bannerWith({ backup }, { backup: { ...backup, problem: 'denied' } }, { backup }).lines, [
+    'warning: backup: m2 cannot use the backup: denied',
+  ]);
+});
+
+test('a problem is shown once', () => {
+  const concerns = [concern('certificate', 'a.crt expires')];
+  const expiring = { certificatesUntilMs: dayMs, concerns };
+  assert.deepEqual(bannerWith(expiring, expiring, {}).lines, [
+    'warning: certificate (m1, m2): a.crt expires',
+  ]);
+  const broken = {
+    backup: { ...backup, problem: 'no snapshot' },
+    concerns: [
+      concern('log', 'retries: no snapshot'),
+      concern('backup', 'not restorable: no snapshot', true),
+    ],
   };
-  const reportWith = (...backups) =>
-    reportOf(...backups.map((each, at) => memberOf(at + 1, { state: stateOf({ backup: each }) })));
-  const denied = { ...backup, problem: 'denied' };
-  assert.equal(healthOf(reportWith(backup, backup, backup)).level, 'ok');
-  assert.equal(healthOf(reportWith(denied, backup, backup)).level, 'warning');
-  const { level, sentence } = healthOf(reportWith(null, backup, backup));
-  assert.deepEqual([level, sentence], ['failure', 'The cluster works, but its backup needs attention.']);
-  assert.equal(
-    linesOnBackup(reportWith(backup, denied, backup))[1]?.text,
-    'm2 cannot use the backup: denied.',
-  );
+  assert.deepEqual(bannerWith(broken, { backup }, { backup }).lines, [
+    'failure: backup (m1): not restorable: no snapshot',
+  ]);
+  // The notices of the alarms have these.
+  const stale = { ...concern('alarms', 'alarm STALE', true), advice: alarmAdvice.STALE };
+  const state = stateOf({ sizeInUseBytes: 2 * 1024 ** 3, concerns: [stale] });
+  const members = [1, 2, 3].map((number) => memberOf(number, { alarms: ['STALE', 'NOSPACE'], state }));
+  assert.deepEqual(bannerOf(reportOf(...members)).lines, []);
+});
+
+test('lost moments do not look like a failing backup, with or without the concerns', () => {
+  for (const concerns of [[concern('backup', 'a past loss')], undefined]) {
+    const { level, sentence, lines } = bannerWith(
+      { backup, backupLoss: 'a past loss', concerns },
+      { backup },
+      { backup },
+    );
+    assert.deepEqual(
+      [level, sentence, lines],
+      ['warning', 'The cluster and its backup work.', ['warning: backup (m1): a past loss']],
+    );
+  }
 });

@@ -3,8 +3,9 @@ import { test } from 'node:test';
 import type { BackupState } from '@quorate/admin/findings';
 import type { MemberState } from '../../api/cluster-report.ts';
 import type { Job, JobRun } from '../live/jobs/job-api.ts';
-import { remarksOn } from './health.ts';
-import { backupAnswer, jobsAnswer, singleHealthOf, spaceAnswer } from './single-member.ts';
+import { findingsOf } from './findings.ts';
+import { healthOf, remarksOn } from './health.ts';
+import { backupAnswer, jobsAnswer, spaceAnswer, withoutLoneVoter } from './single-member.ts';
 import { memberOf, reportOf, stateOf } from './testing/reports.ts';
 
 const moment = { revision: 50, timeMs: 0 };
@@ -16,9 +17,11 @@ const working: BackupState = {
 function judge(changes: Partial<MemberState>, alarms: readonly string[] = []) {
   const state = stateOf({ backup: working, ...changes });
   const report = reportOf(memberOf(1, { state, alarms }));
-  const backup = backupAnswer(report, state, 0);
-  const remarks = [...remarksOn(report, 0), ...(backup.remarks ?? [])];
-  return { ...singleHealthOf(report, remarks), backup, remarks, space: spaceAnswer(state, alarms) };
+  const found = withoutLoneVoter(findingsOf(report, 0));
+  const backup = backupAnswer({ report, findings: found, receivedMs: 0 }, state);
+  const findings = [...found, ...(backup.remarks ?? [])];
+  const remarks = remarksOn(report, findings);
+  return { ...healthOf(report, findings), backup, remarks, space: spaceAnswer(state, findings) };
 }
 
 test('a single member is warned about its backup only if that is missing, late or failing', () => {
@@ -31,7 +34,7 @@ test('a single member is warned about its backup only if that is missing, late o
     [{ backup: { ...working, problem: 'denied' } }, 'warning', 'Failing'],
     [{ backup: { ...working, oldest: null, newest: null } }, 'warning', 'Starting'],
     [{ revision: 51 }, 'ok', 'On schedule'],
-    [{ backupLoss: 'some moments are lost' }, 'warning', 'Earlier moments lost'],
+    [{ backupLoss: 'some moments are lost' }, 'warning', 'Up to date'],
     [{ backup: null, settings: folder('') }, 'warning', 'None'],
     [{ backup: null, settings: folder('/snapshots') }, 'ok', 'Snapshots only'],
     [{ backup: null }, 'warning', 'Not continuous'],
@@ -42,10 +45,15 @@ test('a single member is warned about its backup only if that is missing, late o
   }
 });
 
+test('lost moments leave the card of a working backup calm', () => {
+  const { sentence, backup } = judge({ backupLoss: 'some moments are lost' });
+  assert.deepEqual([sentence, backup.level], ['The store and its backup work.', 'ok']);
+});
+
 test('a single member that cannot write does not count as running, and is not to be removed', () => {
   const hung = judge({ diskHungMs: 5_000 });
   assert.equal(hung.sentence, 'The store cannot write.');
-  assert.match(hung.remarks[0]?.advice ?? '', /restore a backup/);
+  assert.match(hung.remarks.find(({ check }) => check === 'disk')?.advice ?? '', /restore a backup/);
   assert.equal(judge({ leader: null }).sentence, 'The store is starting.');
   const full = judge({}, ['NOSPACE']);
   assert.deepEqual([full.level, full.space.level], ['failure', 'failure']);

@@ -1,9 +1,11 @@
-import { type Level, levelOf, limits } from '@quorate/text/findings';
-import type { ClusterReport, MemberState } from '../../api/cluster-report.ts';
+import { Check, type Finding } from '@quorate/admin/findings';
+import type { Level } from '@quorate/text/findings';
+import type { MemberState } from '../../api/cluster-report.ts';
 import { shownName } from '../../components/shown-name.ts';
 import { counted, formatBytes, formatSpan } from '../../components/units.ts';
 import { endOf, type Job } from '../live/jobs/job-api.ts';
-import { type Health, healthOf, linesOnBackup, percent, type Remark, worstOf } from './health.ts';
+import { isPastLoss, worstOf } from './health.ts';
+import type { ClusterView } from './use-cluster.ts';
 
 /** The answer to one question of a store's owner. The level is null if there is nothing to judge. */
 export type Answer = {
@@ -11,42 +13,31 @@ export type Answer = {
   readonly headline: string;
   readonly details: readonly string[];
   /** What the banner says about it. */
-  readonly remarks?: readonly Remark[];
+  readonly remarks?: readonly Finding[];
 };
 
 const failedShownMax = 3;
 const errorMaxLength = 200;
 
-/** Whether a store with one member runs. Its level is that of the most urgent remark. */
-export function singleHealthOf(report: ClusterReport, remarks: readonly Remark[]): Health {
-  const [member] = report.members;
-  if ((member?.state?.diskHungMs ?? 0) > 0)
-    return { level: 'failure', sentence: 'The store cannot write.', explanation: '' };
-  if (member?.state?.leader === null)
-    return { level: 'warning', sentence: 'The store is starting.', explanation: 'Writes wait until then.' };
-  if (member?.alarms.length !== 0) return healthOf(report);
-  const level = worstOf(remarks.map((remark) => remark.level));
-  const sentence = level === 'ok' ? 'The store is running.' : 'The store is running, but needs attention.';
-  return { level, sentence, explanation: '' };
+/** A single member is a choice, so its page does not warn that it is the only voter. */
+export function withoutLoneVoter(findings: readonly Finding[]): readonly Finding[] {
+  return findings.filter(({ check, severity }) => check !== 'quorum' || severity === 'failure');
 }
 
-export function backupAnswer(report: ClusterReport, state: MemberState, nowMs: number): Answer {
+export function backupAnswer({ report, findings, receivedMs }: ClusterView, state: MemberState): Answer {
   const { backup } = state;
   if (backup === null) return withoutContinuousBackup(state);
-  const remarks = linesOnBackup(report).flatMap(({ level, ...line }) =>
-    level === 'ok' ? [] : [{ level, ...line }],
-  );
-  const level = worstOf(remarks.map((remark) => remark.level));
+  const present = findings.filter((each) => each.check === 'backup' && !isPastLoss(report, each));
   const { url, ageMs, newest, problem } = backup;
   const details =
     newest === null
       ? [url]
-      : [`Its newest change is ${formatSpan(Math.max(0, nowMs - newest.timeMs))} old.`, url];
-  const answer = { level, details, remarks };
+      : [`Its newest change is ${formatSpan(Math.max(0, receivedMs - newest.timeMs))} old.`, url];
+  const answer = { level: worstOf(present), details };
   if (problem !== null) return { ...answer, headline: 'Failing' };
   if (newest === null) return { ...answer, headline: 'Starting' };
-  if (state.backupLoss !== undefined) return { ...answer, headline: 'Earlier moments lost' };
-  if (level !== 'ok') return { ...answer, headline: `${formatSpan(ageMs)} behind` };
+  const isBehind = present.some(({ member, severity }) => member === null && severity !== 'ok');
+  if (isBehind) return { ...answer, headline: `${formatSpan(ageMs)} behind` };
   return {
     ...answer,
     headline: ageMs === 0 && newest.revision >= state.revision ? 'Up to date' : 'On schedule',
@@ -61,7 +52,7 @@ function withoutContinuousBackup({ settings = [] }: MemberState): Answer {
     return { level: null, headline: 'Snapshots only', details };
   }
   const isKnown = folder !== undefined;
-  const text = `No ${isKnown ? '' : 'continuous '}backup is configured.`;
+  const text = `no ${isKnown ? '' : 'continuous '}backup is configured`;
   const advice = 'Set backupUrl in openMember, or --backup-url on a server.';
   return {
     level: 'warning',
@@ -71,23 +62,20 @@ function withoutContinuousBackup({ settings = [] }: MemberState): Answer {
         ? 'The member saves no copy of its data.'
         : 'Only administrators see whether snapshots are saved.',
     ],
-    remarks: [{ level: 'warning', text, advice }],
+    remarks: [new Check('backup').found('warning', text, advice)],
   };
 }
 
-/** `remarksOn` has the remarks on quota and disk. */
-export function spaceAnswer(state: MemberState, alarms: readonly string[]): Answer {
+export function spaceAnswer(state: MemberState, findings: readonly Finding[]): Answer {
   const { sizeBytes, sizeInUseBytes, sizeMaxBytes, diskFreeBytes, diskTotalBytes } = state;
-  const used = sizeMaxBytes === 0 ? 0 : sizeInUseBytes / sizeMaxBytes;
-  const diskUsed = diskTotalBytes === 0 ? 0 : 1 - diskFreeBytes / diskTotalBytes;
   const quota = sizeMaxBytes === 0 ? '' : ` of ${formatBytes(sizeMaxBytes)}`;
   const data = `${formatBytes(sizeInUseBytes)}${quota} in use, ${formatBytes(sizeBytes)} on disk.`;
   const disk = `The disk has ${formatBytes(diskFreeBytes)} of ${formatBytes(diskTotalBytes)} free.`;
   return {
-    level: alarms.includes('NOSPACE')
-      ? 'failure'
-      : worstOf([levelOf(used, limits.quotaUsed), levelOf(diskUsed, limits.diskUsed)]),
-    headline: sizeMaxBytes === 0 ? 'No quota' : `${percent(used)} full`,
+    level: worstOf(
+      findings.filter(({ check, text }) => check === 'quota' || check === 'disk' || text === 'NOSPACE'),
+    ),
+    headline: sizeMaxBytes === 0 ? 'No quota' : `${Math.floor((100 * sizeInUseBytes) / sizeMaxBytes)} % full`,
     details: diskTotalBytes === 0 ? [data] : [data, disk],
   };
 }
@@ -102,7 +90,7 @@ export function jobsAnswer(jobs: readonly Job[], doubts: readonly string[]): Ans
     return { level: 'ok', headline: 'None failed', details };
   }
   const more = failed.length - failedShownMax;
-  const text = `The latest run of ${counted(failed.length, 'scheduled job')} failed.`;
+  const text = `the latest run of ${counted(failed.length, 'scheduled job')} failed`;
   return {
     level: 'warning',
     headline: `${failed.length} of ${jobs.length} failed`,
@@ -111,7 +99,7 @@ export function jobsAnswer(jobs: readonly Job[], doubts: readonly string[]): Ans
       ...(more > 0 ? [`${more} more.`] : []),
       ...doubts,
     ],
-    remarks: [{ level: 'warning', text, advice: '' }],
+    remarks: [new Check('jobs').found('warning', text, '')],
   };
 }
 

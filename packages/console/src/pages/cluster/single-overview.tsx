@@ -9,8 +9,7 @@ import { listedMax } from '../live/jobs/job-api.ts';
 import { useJobs } from '../live/jobs/use-jobs.ts';
 import { Alarms } from './alarms.tsx';
 import { HealthBanner } from './health-banner.tsx';
-import { remarksOn, remarksOnVersion } from './health.ts';
-import { type Answer, backupAnswer, jobsAnswer, singleHealthOf, spaceAnswer } from './single-member.ts';
+import { type Answer, backupAnswer, jobsAnswer, spaceAnswer, withoutLoneVoter } from './single-member.ts';
 import type { ClusterView } from './use-cluster.ts';
 import { useQueuesAnswer } from './use-queues-answer.ts';
 
@@ -28,25 +27,18 @@ const jobIntervals = { readMs: 5_000, searchMs: 600_000 };
 
 /** The top of the first page, if the cluster has only one member. */
 export function SingleOverview({ api, view, error, member, state }: SingleOverviewProps) {
-  const { report, versions, receivedMs } = view;
-  const backup = backupAnswer(report, state, receivedMs);
+  const backup = backupAnswer(view, state);
   const jobs = useJobsAnswer(api);
   const queues = useQueuesAnswer(api);
-  const lines = [
-    ...remarksOn(report, receivedMs),
-    ...remarksOnVersion(versions),
-    ...(backup.remarks ?? []),
-    ...(jobs.remarks ?? []),
-  ];
-  const verdict = { health: singleHealthOf(report, lines), lines };
+  const findings = [...withoutLoneVoter(view.findings), ...(backup.remarks ?? []), ...(jobs.remarks ?? [])];
   return (
     <>
-      <HealthBanner view={view} error={error} isBalanced={api.isBalanced} verdict={verdict} />
-      <Alarms api={api} report={report} />
+      <HealthBanner view={{ ...view, findings }} error={error} isBalanced={api.isBalanced} />
+      <Alarms api={api} report={view.report} />
       <div class="answers">
         <Card title="Host" answer={hostAnswer(api, member, state)} />
         <Card title="Backup" answer={backup} address={addressOf('backups')} />
-        <Card title="Space" answer={spaceAnswer(state, member.alarms)} address={addressOf('usage')} />
+        <Card title="Space" answer={spaceAnswer(state, findings)} address={addressOf('usage')} />
         <Card title="Scheduled jobs" answer={jobs} address={addressOf('live', { view: 'jobs' })} />
         {queues !== null && (
           <Card title="Jobs of queues" answer={queues} address={addressOfQueues(queuePrefix())} />

@@ -1,16 +1,21 @@
+import { type Finding, upgradeStage } from '@quorate/admin/findings';
 import { useRef } from 'preact/hooks';
 import type { Api } from '../../api/api.ts';
 import { type ClusterReport, readClusterReport } from '../../api/cluster-report.ts';
 import { type Polled, usePolled } from '../../api/use-polled.ts';
 import { readVersions, type Versions } from '../../api/versions.ts';
+import { formatSpan } from '../../components/units.ts';
+import { readQuotas } from '../usage/usage-api.ts';
 import { type Failover, leadershipAfter, unknownLeadership } from './failover.ts';
+import { findingsOf } from './findings.ts';
 import { MetricsHistory } from './metrics-history.ts';
-import { lonelyReporterOf } from './quorum.ts';
+import { leaderOf, lonelyReporterOf } from './quorum.ts';
 
 /** The latest report, and the metrics of the last ten minutes. */
 export type ClusterView = {
   readonly report: ClusterReport;
   readonly versions: Versions;
+  readonly findings: readonly Finding[];
   readonly metrics: MetricsHistory;
   readonly failover: Failover | null;
   /** When the report came. */
@@ -18,6 +23,7 @@ export type ClusterView = {
 };
 
 const intervalMs = 1_000;
+const quotaIntervalMs = 5_000;
 const electionIntervalMs = 250;
 /** An election that takes longer lacks a majority. */
 const electionMaxMs = 15_000;
@@ -31,7 +37,9 @@ export function useCluster(api: Api): Polled<ClusterView> {
     const isElecting = failover?.successor === null && Date.now() - failover.lost.timeMs < electionMaxMs;
     return isElecting ? electionIntervalMs : intervalMs;
   };
-  return usePolled(async (signal) => {
+  // This read needs a leader, so reports must not wait for it.
+  const quotas = usePolled((signal) => readQuotas(api, signal), quotaIntervalMs, [api]);
+  const { value, error } = usePolled(async (signal) => {
     const asked = latest.current.samplesWanted(Date.now());
     const [report, versions] = await Promise.all([
       readBestReport(api, asked, signal),
@@ -43,6 +51,13 @@ export function useCluster(api: Api): Polled<ClusterView> {
     leadership.current = leadershipAfter(leadership.current, report, receivedMs);
     return { report, versions, metrics, failover: leadership.current.failover, receivedMs };
   }, pauseMs);
+  if (value === null) return { value, error };
+  const { clusterVersion, members, delayMs } = value.versions;
+  const findings = findingsOf(value.report, value.receivedMs, {
+    quotas: (leaderOf(value.report) && quotas.error?.message) ?? quotas.value ?? [],
+    upgrade: upgradeStage(clusterVersion, members, formatSpan(delayMs)),
+  });
+  return { value: { ...value, findings }, error };
 }
 
 /** A balancer may have chosen a member that is cut off, to which all others look dead. */

@@ -1,12 +1,11 @@
-import { quotasAround, quotaState } from '@quorate/admin/findings';
-import { ApiError, unimplemented } from '../../api/api-error.ts';
+import { quotaState } from '@quorate/admin/findings';
 import type { Api } from '../../api/api.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import { Notice } from '../../components/notice.tsx';
 import { type Column, Table } from '../../components/table.tsx';
 import { formatBytes, formatCount } from '../../components/units.ts';
 import { type Key, shownKey } from '../data/store/key.ts';
-import { addressOfPrefix, listQuotas, type Quota, toQuota } from './usage-api.ts';
+import { addressOfPrefix, type Quota, readQuotas } from './usage-api.ts';
 
 const shownMax = 30;
 
@@ -29,11 +28,9 @@ const columns: readonly Column<Quota>[] = [
 
 /** The quotas that limit keys below a prefix, the fullest first. Shows nothing if there are none, as below cluster version 7. */
 export function Quotas({ api, prefix }: { readonly api: Api; readonly prefix: Key }) {
-  const { value, error } = usePolled((signal) => api.call(listQuotas, {}, signal), null);
-  if (error instanceof ApiError && error.code === unimplemented) return null;
+  const { value: quotas, error } = usePolled((signal) => readQuotas(api, signal, prefix), null, [prefix]);
   if (error !== null) return <Notice title="Cannot list the quotas" error={error} />;
-  const quotas = quotasAround((value?.quotas ?? []).map(toQuota), prefix, (quota) => quota.prefix);
-  if (quotas.length === 0) return null;
+  if (quotas === null || quotas.length === 0) return null;
   return (
     <section class="usage-quotas">
       <h2>Quotas</h2>

@@ -46,19 +46,10 @@ export function backupVerdict(
   if (remembered?.isWriter !== true) return { backup: remembered, concerns: [] };
   const { url, retentionMs } = remembered;
   if (check?.kind === 'broken') {
-    return {
-      backup: {
-        ...remembered,
-        oldest: undefined,
-        newest: undefined,
-        problem: remembered.problem || check.problem,
-      },
-      concerns: concern(
-        true,
-        `the latest state cannot be restored from ${url}: ${check.problem}`,
-        `The leader makes up for missing objects by itself, usually within seconds. ${cause}`,
-      ),
-    };
+    const text = `the latest state cannot be restored from ${url}: ${check.problem}`;
+    const advice = `The leader makes up for missing objects by itself, usually within seconds. ${cause}`;
+    const nothing = { oldest: undefined, newest: undefined, problem: remembered.problem || check.problem };
+    return { backup: { ...remembered, ...nothing }, concerns: concern(true, text, advice) };
   }
   const start = check ? { revision: check.start.revision, timeMs: check.start.wallMs } : remembered.oldest;
   const backup = { ...remembered, oldest: remembered.oldest && start };
@@ -67,11 +58,8 @@ export function backupVerdict(
   const endMs = start.timeMs + retentionMs;
   if (!check?.gap && (start.revision <= firstRevision || endMs <= nowMs)) return { backup, concerns: [] };
   const backupLoss = `a past loss, which does not affect new writes: some moments before revision ${start.revision} can no longer be restored from ${url}${check?.gap ? ` (${check.gap})` : ''}. This warning ends by itself at about ${formatDate(endMs)}, when those moments leave the retention period`;
-  return {
-    backup,
-    backupLoss,
-    concerns: concern(false, backupLoss, `${cause} "quorate backup list" shows what is left.`),
-  };
+  const advice = `${cause} "quorate backup list" shows what is left.`;
+  return { backup, backupLoss, concerns: concern(false, backupLoss, advice) };
 }
 
 const namedMax = 3;

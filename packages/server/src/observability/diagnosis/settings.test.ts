@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CertificateAuthority } from '@quorate/certificates';
-import { planStart, settingDifferences } from '@quorate/admin/findings';
+import { judgeCluster, planStart } from '@quorate/admin/findings';
 import { options } from '../../configuration/options.ts';
 import { parseConfiguration } from '../../configuration/parse-configuration.ts';
 import { settingsOf, type Trust } from './settings.ts';
@@ -20,8 +20,9 @@ function settings(
 }
 
 function differences(...all: ReturnType<typeof settings>[]): string[] {
-  return settingDifferences(all.map((each, at) => ({ name: `n${at + 1}`, settings: each }))).map(
-    ({ text }) => text,
+  const members = all.map((each, at) => ({ name: `n${at + 1}`, settings: each }));
+  return judgeCluster({ members }).flatMap(({ check, severity, text }) =>
+    check === 'settings' && severity !== 'ok' ? text : [],
   );
 }
 

@@ -42,12 +42,8 @@ export class BackupWatch {
       this.#running ??= this.#listAgain();
       await waitAtMost(this.#clock, waitMaxMs, this.#running);
     }
-    const verdict = backupVerdict(
-      this.#remembered(),
-      this.#listing,
-      this.#clock.wallMs(),
-      this.#firstRevision,
-    );
+    const nowMs = this.#clock.wallMs();
+    const verdict = backupVerdict(this.#remembered(), this.#listing, nowMs, this.#firstRevision);
     return { ...verdict, concerns: [...verdict.concerns, ...exposureConcerns(this.#listing)] };
   }
 

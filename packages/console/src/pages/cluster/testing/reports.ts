@@ -1,4 +1,6 @@
 import type { ClusterReport, MemberReport, MemberState, Sample } from '../../../api/cluster-report.ts';
+import { findingsOf } from '../findings.ts';
+import { healthOf, labelOf, remarksOn } from '../health.ts';
 
 const gib = 1024 ** 3;
 const nothing = { count: 0, medianUs: 0, p99Us: 0 };
@@ -54,4 +56,12 @@ export function silentMember(number: number, changes: Partial<MemberReport> = {}
 /** A report by the first member. */
 export function reportOf(...members: readonly MemberReport[]): ClusterReport {
   return { clusterId: 'c1', reporter: members[0]?.id ?? '', members };
+}
+
+/** What the banner shows for a report, at the time 0. */
+export function bannerOf(report: ClusterReport, more: Parameters<typeof findingsOf>[2] = {}) {
+  const findings = findingsOf(report, 0, more);
+  const remarks = remarksOn(report, findings);
+  const lines = remarks.map((each) => `${each.severity}: ${labelOf(each)}: ${each.text}`);
+  return { ...healthOf(report, findings), findings, remarks, lines };
 }

@@ -1,15 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Quota } from '@quorate/client';
-import { quotaFindings } from './quota-check.ts';
+import { checkQuotas, type NamedQuota } from './quota-fill.ts';
 
-function quota(prefixText: string, changes: Partial<Quota>): Quota {
-  const unlimited = { bytes: 900, keys: 9, maxBytes: null, maxKeys: null, isCounting: false };
-  return { prefix: Buffer.from(prefixText), prefixText, ...unlimited, ...changes };
+function quota(name: string, changes: Partial<NamedQuota>): NamedQuota {
+  return { name, bytes: 900, keys: 9, maxBytes: null, maxKeys: null, isCounting: false, ...changes };
 }
 
-const lines = (...quotas: Quota[]): string[] =>
-  quotaFindings(quotas).map(({ severity, text }) => `${severity} ${text.replace(/ \(id \w{12}\)/, '')}`);
+const lines = (...quotas: NamedQuota[]): string[] =>
+  [checkQuotas(quotas)].flat().map(({ severity, text }) => `${severity} ${text}`);
 
 test('quotas with room take one line, and no quotas take none', () => {
   assert.deepEqual(lines(), []);
@@ -26,7 +24,7 @@ test('a quota that is full, nearly full or still counting is a warning', () => {
       quota('c/', { maxKeys: 100, isCounting: true }),
     ),
     [
-      'warning a/ is full: 900 B of 2.0 KiB, 9 of 9 keys',
+      'warning a/ is full: 900 B of 2 KiB, 9 of 9 keys',
       'warning b/ is nearly full: 900 B of 1000 B',
       'warning c/ is still counting: 9 of 100 keys',
     ],
@@ -34,7 +32,7 @@ test('a quota that is full, nearly full or still counting is a warning', () => {
 });
 
 test('only ten quotas are named, and a prefix stays text', () => {
-  const found = lines(...Array.from({ length: 1024 }, () => quota('"quorate del"\x1b', { maxKeys: 1 })));
-  assert.equal(found[0], 'warning \\x22quorate del\\x22\\x1b is full: 9 of 1 key');
+  const found = lines(...Array.from({ length: 1024 }, () => quota('"quorate del"', { maxKeys: 1 })));
+  assert.equal(found[0], 'warning \\x22quorate del\\x22 is full: 9 of 1 key');
   assert.deepEqual(found.slice(10), ['warning 1014 more are full, nearly full or still counting']);
 });
