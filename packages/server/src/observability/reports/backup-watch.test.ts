@@ -53,3 +53,10 @@ test('an oldest moment that moves into the retention period is a loss, also if n
   await clock.advance(3_600_000);
   assert.equal((await watch.read()).backupLoss, undefined);
 });
+
+test('a report has a bucket that cannot be listed as the problem of the backup, and not as a concern too', async () => {
+  const { bucket, watch } = watched();
+  bucket.listing = { problem: 'denied' };
+  const { backup, concerns } = await watch.read();
+  assert.deepEqual([backup?.problem, concerns], ['cannot list the backup: denied', []]);
+});

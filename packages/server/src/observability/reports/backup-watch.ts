@@ -44,6 +44,8 @@ export class BackupWatch {
     }
     const nowMs = this.#clock.wallMs();
     const verdict = backupVerdict(this.#remembered(), this.#listing, nowMs, this.#firstRevision);
+    // The state has a problem then, and the concern would repeat it.
+    if (this.#listing.problem !== undefined) return { ...verdict, concerns: [] };
     return { ...verdict, concerns: [...verdict.concerns, ...exposureConcerns(this.#listing)] };
   }
 
