@@ -383,6 +383,7 @@ const scalars = {
   uint32: { type: 'number', wireType: 0, initial: '0' },
   int64: { type: 'bigint', wireType: 0, initial: '0n' },
   uint64: { type: 'bigint', wireType: 0, initial: '0n' },
+  double: { type: 'number', wireType: 1, initial: '0' },
   fixed64: { type: 'bigint', wireType: 1, initial: '0n' },
 } as const;
 

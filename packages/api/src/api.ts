@@ -25,7 +25,7 @@ export type ApiOptions = PipelineOptions &
     /** The size of `Api.memory`. Default: no limit. */
     readonly memoryMaxBytes?: number;
     readonly diagnosis: Diagnostician;
-    readonly reports: Pick<ClusterReports, 'make'>;
+    readonly reports: Pick<ClusterReports, 'make' | 'clients'>;
   };
 
 /**

@@ -1,12 +1,15 @@
-import type { Clock, Logger, Random, Replica } from '@quorate/replica';
+import type { Clock, Logger, Random, Replica, ReportSource } from '@quorate/replica';
 import { Api } from './api.ts';
 import type { Authentication } from './auth/authentication.ts';
 import { LoginAttempts } from './auth/login-attempts.ts';
 import { SimpleTokens } from './auth/simple-tokens.ts';
 import { callTimes } from './calls/call-context.ts';
+import { ConnectFailures } from './clients/connect-failures.ts';
+import { ConnectedClients } from './clients/connected-clients.ts';
 import { Publication } from './cluster/publication.ts';
 import { ApiError } from './errors/api-error.ts';
 import { CallStatistics } from './metrics/call-statistics.ts';
+import { ClusterReports } from './reports/cluster-reports.ts';
 import type { SlowRequests } from './slow/slow-requests.ts';
 
 export type SimulatedApiOptions = {
@@ -32,7 +35,7 @@ const tokenTtlMs = 5 * 60 * 1000;
 
 /**
  * Starts the API of a member on a simulated host, and publishes the member. The API has the server's defaults, but no
- * diagnosis, reports or audit log. It uses only the given clock, and stops when that clock does.
+ * diagnosis, report on the members or audit log. It uses only the given clock, and stops when that clock does.
  */
 export function startSimulatedApi(
   options: SimulatedApiOptions,
@@ -47,8 +50,13 @@ export function startSimulatedApi(
     clock,
   });
   const { memberId } = member.status();
+  const clients = new ConnectedClients({ ...options, failures: new ConnectFailures(clock, options.logger) });
+  const own: ReportSource = { state: refuseReport, clients: (request) => clients.report(request) };
+  member.reportFrom(own);
+  const reports = new ClusterReports({ member, own });
   const api = new Api({
     ...options,
+    clients,
     times,
     slowRequests,
     requestMaxBytes: options.requestMaxBytes ?? requestMaxBytes,
@@ -59,12 +67,12 @@ export function startSimulatedApi(
       version,
       make: async () => ({ memberId, version, disk: undefined, peers: [], plaintextUrls: [] }),
     },
-    reports: {
-      make: async () => {
-        throw new ApiError('unimplemented', 'a simulated member makes no reports', 'none');
-      },
-    },
+    reports: { make: refuseReport, clients: (request, call) => reports.clients(request, call) },
   });
   new Publication({ ...options, timeoutMs: times.timeoutMaxMs, ready: () => api.caughtUp() }).start();
   return api;
+}
+
+async function refuseReport(): Promise<never> {
+  throw new ApiError('unimplemented', 'a simulated member makes no reports', 'none');
 }

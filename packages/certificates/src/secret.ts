@@ -4,6 +4,7 @@ export {
   casOf,
   ClusterSecret,
   type ClusterSecrets,
+  newestOf,
   parseSecrets,
   secretCaName,
 } from './cluster-secret.ts';

@@ -1,3 +1,4 @@
+import { hostOf } from '../clients/client-text.ts';
 import { resultOf } from './audited-result.ts';
 import { shortText, subjectOf } from './audited-subject.ts';
 
@@ -31,8 +32,7 @@ export function auditLine(
   const line = {
     time,
     user: user === null ? null : shortText(user),
-    // A listener at [::] sees the address of an IPv4 client with this prefix.
-    address: address?.replace(/^::ffff:(?=\d+\.)/, '') ?? 'local',
+    address: hostOf(address ?? 'local'),
     method,
     request: typeof name === 'string' ? { name: name.replace(/:.*/s, ':...') } : subject,
     status,

@@ -21,12 +21,14 @@ import { unary, type MemberParts, type Method } from '../method.ts';
 import { administers, anybody, user } from '../rules.ts';
 import type { CallContext } from '../calls/call-context.ts';
 import { tryToCatchUp } from '../catch-up.ts';
+import type { ConnectedClients } from '../clients/connected-clients.ts';
 import { authFailure } from '../errors/error-table.ts';
 import { execute } from '../execute.ts';
 import { currentHeader, type Member } from '../member.ts';
 
 type AuthParts = MemberParts & {
   readonly authentication: Authentication;
+  readonly clients?: ConnectedClients | undefined;
   readonly pipeline: { readonly access: { needsLogin(connection: CallContext['connection']): boolean } };
 };
 type Change = NonNullable<AuthChange['change']>;
@@ -65,9 +67,9 @@ export const authMethods: readonly Method<AuthParts>[] = [
     metric: 'Authenticate',
     unraised: 'serves',
     routes: ['/v3/auth/authenticate'],
-    handle: async ({ member, authentication }, request, context) => ({
-      header: currentHeader(member),
-      token: await logIn(member, authentication, request, context),
+    handle: async (parts, request, context) => ({
+      header: currentHeader(parts.member),
+      token: await logIn(parts, request, context),
     }),
   }),
   change(methods.authEnable, '/v3/auth/enable', (enable) => ({ $case: 'enable', enable })),
@@ -179,11 +181,11 @@ function change<Request>(
  * token, and so does every write and linearizable read.
  */
 async function logIn(
-  member: Member,
-  { passwords, attempts, tokens, randomBytes = secureBytes }: Authentication,
+  { member, authentication, clients }: AuthParts,
   { name, password }: AuthenticateRequest,
   context: CallContext,
 ): Promise<string> {
+  const { passwords, attempts, tokens, randomBytes = secureBytes } = authentication;
   const { auth } = member.store;
   let isCurrent = await tryToCatchUp(member, context);
   if (!isCurrent && !auth.isEnabled) {
@@ -194,7 +196,7 @@ async function logIn(
   const { revision } = auth;
   const attempt = attemptAt(member, { user: name, password }, context.connection);
   const { hash } = attempt;
-  const isRight = await attempts.verify(attempt, async () => {
+  const check = async (): Promise<boolean> => {
     const deadlineMs = context.clientDeadlineMs;
     const matches = await passwords.verify({
       user: name,
@@ -209,8 +211,18 @@ async function logIn(
       member.logger.warn({ user: name }, message);
     }
     return matches;
+  };
+  const isRight = await attempts.verify(attempt, check).catch((error: unknown) => {
+    if (error instanceof AuthenticationError && error.code === 'too-many-attempts')
+      clients?.failures.add(context.connection, 'login', 'it must wait, because too many logins have failed');
+    throw error;
   });
   if (!isRight) {
+    // A name that no user has may be a password in the wrong field.
+    const reason = auth.users.has(name)
+      ? `its password for the user ${name} is wrong`
+      : 'its user does not exist';
+    clients?.failures.add(context.connection, 'login', reason);
     // The password may be newer than this member's state, so the client should try another member.
     throw isCurrent
       ? authFailure('authentication-failed')
@@ -221,6 +233,7 @@ async function logIn(
     const call = { deadlineMs: context.deadlineMs, signal: context.signal, author: thisMember };
     await execute(member, { $case: 'authChange', authChange: { change: tokenKey } }, call);
   }
+  clients?.trafficOf(context, name);
   // The revision is the one at which the password was checked. If the password has changed since, the token is useless.
   return tokens.issue({ user: name, revision });
 }

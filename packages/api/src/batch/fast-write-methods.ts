@@ -79,20 +79,23 @@ async function record(
     writes,
   );
   // Every member times the message, because the client waits for every member's disk.
-  slowRequests?.end(methods.record.path, 'ok', { startedMs, stages }, member.clock.monotonicMs());
+  const { connection, author } = context;
+  slowRequests?.end(
+    methods.record.path,
+    'ok',
+    { startedMs, stages, connection, author },
+    member.clock.monotonicMs(),
+  );
   if (leads || pipeline.isAudited) {
-    const untimed = { startedMs, stages: undefined };
     const recorded = new Set(acknowledged);
     for (const { sequence, operation } of request.writes) {
       if (operation === undefined || !recorded.has(sequence)) continue;
       const method = operation.$case === 'put' ? put : deleteRange;
-      if (leads) pipeline.count(method, 'ok', untimed, 1);
-      pipeline.audit(
-        method,
-        context,
-        operation.$case === 'put' ? operation.put : operation.deleteRange,
-        'ok',
-      );
+      const write = operation.$case === 'put' ? operation.put : operation.deleteRange;
+      const requestBytes = write.key.length + ('value' in write ? write.value.length : 0);
+      if (leads)
+        pipeline.count(method, null, { startedMs, stages: undefined, connection, author, requestBytes }, 1);
+      pipeline.audit(method, context, write, 'ok');
     }
   }
   return { term, leads, acknowledged: [...acknowledged], member: member.status().memberId, mayHaveOthers };

@@ -3,7 +3,7 @@ import { StoreError } from '@quorate/kv';
 import { KeyValue, RangeRequest, RangeResponse } from '@quorate/protocol';
 import type { CallContext } from '../calls/call-context.ts';
 import { tellHistoryId } from '../calls/history-metadata.ts';
-import type { StatusName } from '../errors/api-error.ts';
+import type { ApiError } from '../errors/api-error.ts';
 import { range } from '../kv/kv-methods.ts';
 import { headerAt, type Member } from '../member.ts';
 import type { BatchParts } from './batch-parts.ts';
@@ -44,20 +44,21 @@ export class IndependentGets {
       );
       const response = { header: headerAt(member, member.store.revision), kvs, more: false, count: 0 };
       const encoded = RangeResponse.encode(tellHistoryId(member, context, response)).finish();
-      this.#end(context, 'ok', kvs.length);
+      this.#end(context, null, kvs.length);
       return encoded;
     } catch (error) {
       const failure = pipeline.translate(range, error);
-      this.#end(context, failure.status, this.requests.length);
+      this.#end(context, failure, this.requests.length);
       throw failure;
     }
   }
 
-  #end(context: CallContext, status: StatusName | 'ok', count: number): void {
+  #end(context: CallContext, failure: ApiError | null, count: number): void {
     const { pipeline } = this.#parts;
-    pipeline.count(range, status, context, count);
+    pipeline.count(range, failure, context, count);
     if (!pipeline.isAudited) return;
-    for (const request of this.requests.slice(0, count)) pipeline.audit(range, context, request, status);
+    for (const request of this.requests.slice(0, count))
+      pipeline.audit(range, context, request, failure?.status ?? 'ok');
   }
 }
 

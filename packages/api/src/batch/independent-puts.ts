@@ -45,7 +45,7 @@ export async function executePuts(
     ({ outcomes } = await execute(member, { $case: 'putMany', putMany: request }, context));
   } catch (error) {
     const failure = pipeline.translate(put, error);
-    pipeline.count(put, failure.status, context, keys.length);
+    pipeline.count(put, failure, context, keys.length);
     // Puts that had no effect share one audit line, like a transaction, because not every key caused the failure.
     const puts = pipeline.isAudited ? keys.map((key) => ({ key })) : [];
     for (const each of failure.outcome === 'unknown' ? puts : [puts])
@@ -60,11 +60,11 @@ export async function executePuts(
       pipeline.audit(put, context, { key: keys[index] }, failure?.status ?? 'ok', response);
     }
     if (failure === null) return outcome as number;
-    pipeline.count(put, failure.status, context, 1);
+    pipeline.count(put, failure, context, 1);
     failures.push({ place: index, failure: toOperationFailure(failure) });
     return 0;
   });
-  pipeline.count(put, 'ok', context, keys.length - failures.length);
+  pipeline.count(put, null, context, keys.length - failures.length);
   const response = { header: headerAt(member, 0), revisions, failures };
   return PutManyResponse.encode(tellHistoryId(member, context, response)).finish();
 }

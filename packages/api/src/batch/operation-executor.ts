@@ -93,7 +93,7 @@ export class OperationExecutor {
         const request = decodeRequest(putsRpc, bytes);
         checkPuts(request, this.#roomForPuts);
         this.#roomForPuts -= request.keys.length;
-        return executePuts(this.#parts, request, this.#context(null));
+        return executePuts(this.#parts, request, this.#context(operation));
       }
       case OperationMethod.RANGE: {
         const request = decodeRequest(kvService.methods.range, bytes);
@@ -140,15 +140,18 @@ export class OperationExecutor {
   }
 
   /**
-   * Creates the call context of an operation. Pass the operation as `write` if it is a single write: the context then
-   * gets the write's client session and sequence number, by which a retry is recognized. Pass null for reads and for
-   * PUT_MANY. Throws `invalid-argument` if `write` has an invalid sequence number.
+   * Creates the call context of an operation. Pass the operation as `write` if it writes, and null for reads. The
+   * context of a single write gets its client session and sequence number, by which a retry is recognized.
+   * Throws `invalid-argument` if `write` has an invalid sequence number.
    */
   #context(write: Operation | null): CallContext {
     const context = this.#stream.operation(this.#message.timeoutMs || null, this.#startedMs);
     context.batch = this.#shared;
     context.stages = this.#parts.slowRequests?.begin(this.#startedMs, context.connection);
-    if (write !== null && write.sequence !== 0) context.session = stampOf(this.#message, write);
+    if (write === null) return context;
+    context.requestBytes = write.request.length;
+    if (write.sequence !== 0 && write.method !== OperationMethod.PUT_MANY)
+      context.session = stampOf(this.#message, write);
     return context;
   }
 

@@ -70,6 +70,8 @@ export class CallContext implements Call {
   author: Author | undefined = undefined;
   /** Records the stages in which the call waits. Undefined if the call is not timed. */
   stages: CallStages | undefined = undefined;
+  /** The size of an operation's request. Set if the operation is a write. */
+  requestBytes = 0;
   readonly #incoming: IncomingCall;
 
   /** Throws `invalid-argument` if the metadata of the client's session is malformed. */

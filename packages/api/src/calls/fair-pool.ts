@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 
 /** A client's connection. All calls on a connection share one object. */
-export type Connection = { readonly remoteAddress?: string | undefined };
+export type Connection = {
+  readonly remoteAddress?: string | undefined;
+  /** Resolves when the connection has closed. Needed only if it has no socket. */
+  readonly whenClosed?: Promise<void>;
+};
 
 export type FairPoolOptions = {
   /** The size of the pool, for all clients together. */

@@ -1,7 +1,15 @@
 import type { Store } from '@quorate/kv';
-import { AlarmType, type BackupSize, type ClusterReport, type MemberReport } from '@quorate/protocol';
+import {
+  AlarmType,
+  type BackupSize,
+  type ClientsReport,
+  type ClientsRequest,
+  type ClusterReport,
+  type MemberReport,
+} from '@quorate/protocol';
 import type { MemberId } from '@quorate/raft';
 import { type Call, PeerCallError, type Replica, ReplicaError, type ReportSource } from '@quorate/replica';
+import { busiestGroups, mergeFailures, mergeGroups } from '../clients/client-groups.ts';
 import { isStale } from '../stale-messages.ts';
 
 export type ClusterReportsOptions = {
@@ -18,6 +26,7 @@ export type ClusterReportsOptions = {
 const answerMaxMs = 2_000;
 
 type Answer = Pick<MemberReport, 'state' | 'problem'>;
+type ClientsAnswer = { readonly problem: string; readonly report?: ClientsReport };
 
 /** Reports on all members of the cluster. */
 export class ClusterReports {
@@ -28,11 +37,10 @@ export class ClusterReports {
   }
 
   /** Asks all members concurrently. The report says which members did not answer, and why. */
-  async make(samples: number, { deadlineMs, signal }: Call, withBackupSize = false): Promise<ClusterReport> {
+  async make(samples: number, outer: Call, withBackupSize = false): Promise<ClusterReport> {
     const { member } = this.#options;
     const { clusterId, memberId, configuration } = member.status();
-    const latestMs = member.clock.monotonicMs() + answerMaxMs;
-    const call: Call = { deadlineMs: Math.min(deadlineMs, latestMs), ...(signal && { signal }) };
+    const call = this.#limited(outer);
     const published = member.store.memberAttributes();
     const alarms = member.store.alarms().filter(({ alarm }) => alarm !== AlarmType.STALE);
     // The STALE alarm stops every member, whichever member it names.
@@ -53,6 +61,52 @@ export class ClusterReports {
     members.sort((one, other) => (one.name < other.name ? -1 : 1));
     const backupSize = withBackupSize ? this.#options.backupSize?.read() : undefined;
     return { clusterId, reporter: memberId, members, backupSize };
+  }
+
+  /** Asks all members concurrently for their clients, or the one that the request names for its connections. */
+  async clients(request: ClientsRequest, outer: Call): Promise<ClientsReport> {
+    const { member } = this.#options;
+    const call = this.#limited(outer);
+    const published = member.store.memberAttributes();
+    const { addresses } = member.status().configuration;
+    const answers = await Promise.all(
+      addresses
+        .filter(({ id }) => request.memberId === 0n || request.memberId === id)
+        .map(async ({ id, name }) => ({
+          id,
+          name: published.get(id)?.name ?? name,
+          ...(await this.#askForClients(id, request, call)),
+        })),
+    );
+    answers.sort((one, other) => (one.name < other.name ? -1 : 1));
+    const reports = answers.flatMap(({ report }) => report ?? []);
+    const merged = mergeGroups(reports.flatMap(({ groups }) => groups));
+    const groups = busiestGroups(merged);
+    return {
+      members: answers.map(({ id, name, problem }) => ({ id, name, problem })),
+      groups,
+      isPartial: groups.length < merged.length || reports.some(({ isPartial }) => isPartial),
+      failures: mergeFailures(reports.flatMap(({ failures }) => failures)),
+      connections: reports[0]?.connections ?? [],
+      next: reports[0]?.next ?? 0,
+    };
+  }
+
+  #limited({ deadlineMs, signal }: Call): Call {
+    const latestMs = this.#options.member.clock.monotonicMs() + answerMaxMs;
+    return { deadlineMs: Math.min(deadlineMs, latestMs), ...(signal && { signal }) };
+  }
+
+  async #askForClients(id: MemberId, request: ClientsRequest, call: Call): Promise<ClientsAnswer> {
+    const { member, own } = this.#options;
+    try {
+      if (id === member.status().memberId) return { problem: '', report: await own.clients(request) };
+      const { report } = await member.callPeer(id, { type: 'clients', request }, call);
+      return { problem: '', report };
+    } catch (error) {
+      if (!(error instanceof PeerCallError) && !(error instanceof ReplicaError)) throw error;
+      return { problem: error.message };
+    }
   }
 
   async #ask(id: MemberId, samples: number, call: Call): Promise<Answer> {

@@ -9,7 +9,7 @@ const { methods } = reportsService;
 /** Quorate's own Reports service, which the console and `quorate undo` call. */
 export const reportMethods: readonly Method<{
   readonly member: Member;
-  readonly reports: Pick<ClusterReports, 'make'>;
+  readonly reports: Pick<ClusterReports, 'make' | 'clients'>;
 }>[] = [
   unary({
     rpc: methods.cluster,
@@ -27,6 +27,13 @@ export const reportMethods: readonly Method<{
       }));
       return { ...report, members };
     },
+  }),
+  unary({
+    rpc: methods.clients,
+    ...describesMember,
+    access: { needs: 'root', knowing: 'anything' },
+    routes: ['/v3/quorate/reports/clients'],
+    handle: ({ reports }, request, context) => reports.clients(request, context),
   }),
   unary({
     rpc: methods.revisionTimes,

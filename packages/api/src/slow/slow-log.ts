@@ -1,10 +1,14 @@
 import type { Clock, Logger, Stage, StageTimes, Timer } from '@quorate/replica';
+import { clientName } from '../clients/client-text.ts';
 
-/** What the log says about a slow request. It contains no data that a client has sent. */
+/** What the log says about a slow request. It contains no keys and no values. */
 export type SlowRequest = {
   /** The path of the method. */
   readonly path: string;
   readonly status: string;
+  /** Empty without a login or a certificate. */
+  readonly user: string;
+  readonly host: string;
   readonly tookMs: number;
   /** Whether `tookMs` includes a stall during which the request may or may not have been waiting. */
   readonly isUpperBound: boolean;
@@ -68,7 +72,8 @@ export class SlowLog {
     this.#pauses.set(stage, pause);
   }
 
-  #write({ path, status, tookMs, isUpperBound, stage, times }: SlowRequest, leftOut: number): void {
+  #write(request: SlowRequest, leftOut: number): void {
+    const { path, status, user, host, tookMs, isUpperBound, stage, times } = request;
     const method = path.slice(path.lastIndexOf('.') + 1);
     const took = `${isUpperBound ? 'up to ' : ''}${Math.round(tookMs)} ms`;
     const end = status === 'ok' ? `took ${took}` : `failed with ${status} after ${took}`;
@@ -78,6 +83,8 @@ export class SlowLog {
       {
         method,
         status,
+        user,
+        client: host,
         stage,
         tookMs: Math.round(tookMs),
         admissionMs: Math.round(times.admission),
@@ -89,7 +96,7 @@ export class SlowLog {
         eventLoopMs: Math.round(times['event-loop']),
         leftOut,
       },
-      `slow request: ${method} ${end}, mostly in ${stage} (${stages.join(', ')} ms)${others}`,
+      `slow request: ${method} ${end}, mostly in ${stage} (${stages.join(', ')} ms), from ${clientName(request)}${others}`,
     );
   }
 }

@@ -8,21 +8,29 @@ import { declarations } from '../declarations.ts';
 import { RecordingLogger } from '../testing/recording-logger.ts';
 import { soloApiOptions } from '../testing/solo-api.ts';
 import { SoloMember } from '../testing/solo-member.ts';
+import { testClients } from '../testing/test-clients.ts';
 import { SlowRequests } from './slow-requests.ts';
 
 function timed() {
   const clock = new ManualClock();
   const logger = new RecordingLogger();
   const member = new SoloMember(clock);
-  const slowRequests = new SlowRequests({ member, logger, thresholdMs: 100 });
+  const slowRequests = new SlowRequests({ member, logger, thresholdMs: 100, clients: testClients(clock) });
   const wait = async (stage: Stage, ms: number, count = 1): Promise<void> => {
     const startedMs = clock.monotonicMs();
     const stages = slowRequests.begin(startedMs, {});
     stages.enter(stage);
     await clock.advance(ms);
-    slowRequests.end(kvService.methods.put.path, 'ok', { startedMs, stages }, clock.monotonicMs(), count);
+    slowRequests.end(
+      kvService.methods.put.path,
+      'ok',
+      { startedMs, stages, connection: {} },
+      clock.monotonicMs(),
+      count,
+    );
   };
-  const lines = (): string[] => logger.lines.splice(0).map((line) => line.replace(/ \(.*\)/, ''));
+  const lines = (): string[] =>
+    logger.lines.splice(0).map((line) => line.replace(/ \(.*\), from a client at n1, local/, ''));
   return { clock, logger, member, slowRequests, wait, lines };
 }
 
@@ -34,7 +42,7 @@ test('a call that waits for the start of the member is logged with every stage, 
   const call = {
     timeoutMs: null,
     signal: new AbortController().signal,
-    connection: {},
+    connection: { remoteAddress: '::ffff:10.0.0.8' },
     metadata: () => null,
   };
   const answer = put.call(PutRequest.create({ key: Buffer.from('k'), value: Buffer.from('v') }), call);
@@ -42,7 +50,7 @@ test('a call that waits for the start of the member is logged with every stage, 
   api.caughtUp();
   await answer;
   assert.deepEqual(logger.lines, [
-    'warn: slow request: KV/Put took 300 ms, mostly in admission (admission 300, login 0, queue 0, flush 0, replication 0, apply 0, event-loop 0 ms)',
+    'warn: slow request: KV/Put took 300 ms, mostly in admission (admission 300, login 0, queue 0, flush 0, replication 0, apply 0, event-loop 0 ms), from a client at 10.0.0.8',
   ]);
 });
 

@@ -9,6 +9,7 @@ import {
   type StageTimes,
 } from '@quorate/replica';
 import type { Connection } from '../calls/fair-pool.ts';
+import type { ClientCaller, ConnectedClients } from '../clients/connected-clients.ts';
 import { RecentRequests, type RequestSummary } from './recent-requests.ts';
 import { SlowLog } from './slow-log.ts';
 
@@ -21,10 +22,14 @@ export type SlowRequestsOptions = {
   readonly logger: Pick<Logger, 'warn'>;
   /** A request that takes longer is slow. Must be positive. */
   readonly thresholdMs: number;
+  readonly clients: Pick<ConnectedClients, 'trafficOf'>;
 };
 
 /** A request that is timed if it has `stages`. */
-export type TimedRequest = { readonly startedMs: number; readonly stages: CallStages | undefined };
+export type TimedRequest = ClientCaller & {
+  readonly startedMs: number;
+  readonly stages: CallStages | undefined;
+};
 
 /**
  * The number of event loop probes per threshold. It is high enough that a stall which makes a request slow shows as the
@@ -38,12 +43,14 @@ export class SlowRequests {
   readonly #sources: StageSources;
   readonly #stalls: LoopStalls;
   readonly #log: SlowLog;
+  readonly #clients: SlowRequestsOptions['clients'];
   readonly #recent = new RecentRequests();
   #isStopped = false;
 
-  constructor({ member, logger, thresholdMs }: SlowRequestsOptions) {
+  constructor({ member, logger, thresholdMs, clients }: SlowRequestsOptions) {
     const { clock, logTimes: log } = member;
     this.thresholdMs = thresholdMs;
+    this.#clients = clients;
     this.#stalls = new LoopStalls(clock, thresholdMs / probesPerThreshold, log?.ticker);
     this.#sources = { clock, log, stalls: this.#stalls };
     this.#log = new SlowLog(clock, logger);
@@ -58,14 +65,19 @@ export class SlowRequests {
   }
 
   /** Ends `count` requests of a method that shared their stages. */
-  end(path: string, status: string, { startedMs, stages }: TimedRequest, nowMs: number, count = 1): void {
+  end(path: string, status: string, request: TimedRequest, nowMs: number, count = 1): void {
+    const { startedMs, stages } = request;
     if (stages === undefined || this.#isStopped) return;
     const tookMs = nowMs - startedMs + stages.unreadMs;
     if (tookMs <= this.thresholdMs) return this.#recent.add(nowMs, tookMs, count, null);
     const times = stages.read(nowMs);
     const stage = longestOf(times);
     this.#recent.add(nowMs, tookMs, count, stage);
-    this.#log.add({ path, status, tookMs, isUpperBound: stages.unreadMs > 0, stage, times }, count);
+    const { user, host } = this.#clients.trafficOf(request);
+    this.#log.add(
+      { path, status, user, host, tookMs, isUpperBound: stages.unreadMs > 0, stage, times },
+      count,
+    );
   }
 
   lastMinute(): RequestSummary {

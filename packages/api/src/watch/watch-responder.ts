@@ -2,6 +2,7 @@ import { ChangeSpan, type EventsNotice, type NoticeQueue, queueOf, type WatchStr
 import { JoinedMessages, type WatchCreateRequest, type WatchRequest, watchService } from '@quorate/protocol';
 import type { Random, Timer } from '@quorate/replica';
 import type { Auditor } from '../audit/audit-event.ts';
+import type { ConnectedClients } from '../clients/connected-clients.ts';
 import { authFailure, streamFailure } from '../errors/error-table.ts';
 import type { Member } from '../member.ts';
 import type { MemberParts } from '../method.ts';
@@ -22,6 +23,7 @@ export type WatchParts = MemberParts & {
   readonly bookmarks: BookmarkTimer;
   /** Receives an audit event for each watcher that is refused. */
   readonly audit?: Auditor | undefined;
+  readonly clients?: ConnectedClients | undefined;
 };
 
 /** The largest random fraction that is added to each progress interval, so that not all streams report at once. */
@@ -71,6 +73,8 @@ export class WatchResponder {
       this.#sender.wake();
     });
     if (this.#context.metadata('quorate-bookmarks') === 'true') this.#parts.bookmarks.add(this.#stream);
+    const traffic = this.#parts.clients?.trafficOf(this.#context);
+    traffic?.watchStreams.add(this.#stream);
     try {
       while (!signal.aborted) {
         if (this.#fault !== null) throw this.#fault.error;
@@ -87,6 +91,7 @@ export class WatchResponder {
       signal.removeEventListener('abort', this.#onAbort);
       this.#progressTimer?.cancel();
       this.#parts.bookmarks.delete(this.#stream);
+      traffic?.watchStreams.delete(this.#stream);
       this.#large?.source.release();
       this.#stream.close();
     }
@@ -157,6 +162,7 @@ export class WatchResponder {
       // A client that does not read responses cannot send more requests.
       while (!this.#stream.hasRoom && !this.#context.signal.aborted) await this.#receiver.wait();
       if (this.#context.signal.aborted) return;
+      this.#parts.clients?.count(this.#context, this.#member.clock.monotonicMs(), 1, null);
       switch (requestUnion?.$case) {
         case 'createRequest':
           await this.#catchUpBeforeRefusal(requestUnion.createRequest);

@@ -17,6 +17,7 @@ const event = null;
 const checks: Readonly<Record<string, readonly (string | null)[]>> = {
   'api/src/auth/auth-methods.ts': [recurs],
   'api/src/calls/share-warning.ts': [recurs],
+  'api/src/clients/connect-failures.ts': ['clients'],
   'api/src/maintenance/backup-stream.ts': [recurs],
   'api/src/maintenance/free-space.ts': [event],
   'api/src/pipeline/pipeline.ts': [recurs],

@@ -71,5 +71,6 @@ export const gatewayRoutes: Readonly<Record<string, string>> = {
   '/v3/maintenance/hashkv': '/etcdserverpb.Maintenance/HashKV',
   '/v3/maintenance/snapshot': '/etcdserverpb.Maintenance/Snapshot',
   '/v3/quorate/reports/cluster': '/quorate.v1.Reports/Cluster',
+  '/v3/quorate/reports/clients': '/quorate.v1.Reports/Clients',
   '/v3/quorate/reports/revision-times': '/quorate.v1.Reports/RevisionTimes',
 };

@@ -147,6 +147,10 @@ export class BinaryReader {
     return bigintOf(low, high);
   }
 
+  double(): number {
+    return new Float64Array(BigUint64Array.of(this.fixed64()).buffer)[0] as number;
+  }
+
   #fixed32(at: number): number {
     const bytes = this.#input;
     return (

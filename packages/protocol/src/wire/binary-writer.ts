@@ -245,6 +245,10 @@ export class BinaryWriter {
     return this;
   }
 
+  double(value: number): this {
+    return this.fixed64(new BigUint64Array(Float64Array.of(value).buffer)[0] as bigint);
+  }
+
   #fixed32(value: number): void {
     const at = this.#position;
     this.#buffer[at] = value;

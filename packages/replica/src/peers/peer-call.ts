@@ -1,4 +1,4 @@
-import type { DurableWrite, MemberState } from '@quorate/protocol';
+import type { ClientsReport, ClientsRequest, DurableWrite, MemberState } from '@quorate/protocol';
 import type { MemberId } from '@quorate/raft';
 import type { SnapshotOffer } from '@quorate/storage';
 import type { MembershipChange, MembershipOutcome } from './membership-change.ts';
@@ -53,7 +53,8 @@ export type PeerRequest =
   | { readonly type: 'lease-remaining'; readonly id: bigint }
   | ({ readonly type: 'lease-times' } & LeaseQuestion)
   | ({ readonly type: 'durability-log'; readonly term: number } & LogPosition)
-  | { readonly type: 'report'; readonly samples: number };
+  | { readonly type: 'report'; readonly samples: number }
+  | { readonly type: 'clients'; readonly request: ClientsRequest };
 
 /** How well a member could lead. */
 export type Condition = {
@@ -127,7 +128,8 @@ export type PeerResponse =
       readonly writes: readonly DurableWrite[];
       readonly hasMore: boolean;
     }
-  | { readonly type: 'report'; readonly state: MemberState };
+  | { readonly type: 'report'; readonly state: MemberState }
+  | { readonly type: 'clients'; readonly report: ClientsReport };
 
 /** The response to a type of request. */
 export type ResponseTo<Request extends PeerRequest> = Extract<

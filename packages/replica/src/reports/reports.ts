@@ -1,4 +1,4 @@
-import type { MemberState } from '@quorate/protocol';
+import type { ClientsReport, ClientsRequest, MemberState } from '@quorate/protocol';
 import type { Feature, PeerAnswers } from '../driver/feature.ts';
 import { ReplicaError } from '../replica-error.ts';
 
@@ -6,6 +6,8 @@ import { ReplicaError } from '../replica-error.ts';
 export interface ReportSource {
   /** Returns the state with the latest `samples` samples. Never rejects. */
   state(samples: number): Promise<MemberState>;
+  /** Lists this member's own clients. Never rejects. */
+  clients(request: ClientsRequest): Promise<ClientsReport>;
 }
 
 /** Answers peers that ask for this member's state. */
@@ -14,9 +16,12 @@ export class Reports implements Feature {
   source: ReportSource | null = null;
 
   readonly answers: PeerAnswers = {
-    report: async ({ samples }) => {
-      if (this.source === null) throw new ReplicaError('stopped', 'the member is starting');
-      return { type: 'report', state: await this.source.state(samples) };
-    },
+    report: async ({ samples }) => ({ type: 'report', state: await this.#started().state(samples) }),
+    clients: async ({ request }) => ({ type: 'clients', report: await this.#started().clients(request) }),
   };
+
+  #started(): ReportSource {
+    if (this.source === null) throw new ReplicaError('stopped', 'the member is starting');
+    return this.source;
+  }
 }

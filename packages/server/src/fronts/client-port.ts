@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { type FairPool, methodDescriptions, ProposalOrder } from '@quorate/api';
+import { type ConnectedClients, type FairPool, methodDescriptions, ProposalOrder } from '@quorate/api';
 import type { Clock } from '@quorate/replica';
 import { idleMaxMs } from '../network/listen/idle-connections.ts';
 import { sniffProtocol } from '../network/listen/protocol-sniffer.ts';
@@ -23,10 +23,10 @@ const keepaliveIntervalMs = 2 * 60 * 60 * 1000;
 
 /** Opens what etcd's clients expect on one port: gRPC, and the JSON gateway over HTTP/1.1 and HTTP/2. */
 export function openClientPort(context: FrontContext): Front {
-  const { api, clock, connections } = context;
+  const { api, clock, connections, clients } = context;
   const { messageMaxBytes, memory } = api;
   const methods = [...api.methods.values()];
-  const limits = { clock, memory, messageMaxBytes, connectionCallsMax, keepaliveIntervalMs };
+  const limits = { clock, clients, memory, messageMaxBytes, connectionCallsMax, keepaliveIntervalMs };
   const bodyMaxBytes = jsonExpansion * messageMaxBytes;
   const order = new ProposalOrder(context.member);
   const gateway = new Gateway(methods, methodDescriptions, {
@@ -35,15 +35,17 @@ export function openClientPort(context: FrontContext): Front {
     bodyMaxBytes,
     bodyTimeoutMs,
     order,
+    clients,
   });
   const http = openHttp(context, gateway, new PlainApi(context, bodyTimeoutMs, order));
   const http2 = new HandshakeGate(api.gate, new GrpcServer(methods, { ...limits, http }));
-  return new ClientPort({ clock, connections, http1: http, http2, silenceMaxMs: idleMaxMs });
+  return new ClientPort({ clock, connections, clients, http1: http, http2, silenceMaxMs: idleMaxMs });
 }
 
 export type ClientPortOptions = {
   readonly clock: Clock;
   readonly connections: FairPool;
+  readonly clients?: ConnectedClients | undefined;
   readonly http1: Front;
   readonly http2: Front;
   /**
@@ -66,8 +68,9 @@ export class ClientPort implements Front {
   }
 
   accept(socket: Socket): void {
-    const { clock, http1, http2, silenceMaxMs } = this.#options;
+    const { clock, clients, http1, http2, silenceMaxMs } = this.#options;
     if (!this.#connections.admit(socket)) return;
+    clients?.connect(socket, 'unknown');
     this.#silent.add(socket);
     const forget = (): void => {
       this.#silent.delete(socket);

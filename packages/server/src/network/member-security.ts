@@ -1,3 +1,4 @@
+import type { ConnectFailures } from '@quorate/api';
 import type { CertifiedKey, MemberIdentity } from '@quorate/certificates';
 import type { Clock, Logger } from '@quorate/replica';
 import type { FileSystem } from '@quorate/storage';
@@ -16,6 +17,7 @@ export type MemberSecurityHost = {
   readonly fileSystem: FileSystem;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly failures?: ConnectFailures;
 };
 
 /** HTTP/2 is preferred, because a proxy that offers both protocols forwards gRPC over whichever is negotiated. */
@@ -96,6 +98,11 @@ export class MemberSecurity {
     return this.#peers?.value.secrets.map(({ id }) => id) ?? [];
   }
 
+  /** Whether the issuer of a certificate is the CA of a cluster secret that a rotation is about to drop. */
+  isOldSecret(issuer: string): boolean {
+    return this.#clients?.value.secrets.some(({ id, isOld }) => isOld && issuer.endsWith(` ${id}`)) === true;
+  }
+
   /** The validity periods of the certificates that were read from files, one per file. */
   expiries(): readonly Expiry[] {
     const all = [this.#clients, this.#peers].flatMap((credentials) => credentials?.value.expiries ?? []);
@@ -125,6 +132,7 @@ export class MemberSecurity {
       protocols,
       namesUsers,
       isForMembers,
+      failures: isForMembers ? undefined : this.#host.failures,
       clock,
       logger,
     });

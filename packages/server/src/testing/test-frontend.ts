@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { RecordingLogger, soloApiOptions, SoloMember } from '@quorate/api/testing';
-import { type AuditEvent, CallStatistics, type SlowRequests } from '@quorate/api';
+import { RecordingLogger, soloApiOptions, SoloMember, testClients } from '@quorate/api/testing';
+import { type AuditEvent, CallStatistics, type ConnectedClients, type SlowRequests } from '@quorate/api';
 import type { Clock } from '@quorate/replica';
 import { divideBudget } from '../configuration/memory-budget.ts';
 import type { StatedOptions } from '../configuration/options.ts';
@@ -20,6 +20,7 @@ export class TestFrontend implements AsyncDisposable {
   readonly clock: Clock;
   readonly member: SoloMember;
   readonly clients: Fronts;
+  readonly connected: ConnectedClients;
   readonly logger = new RecordingLogger();
   readonly listener: Listener;
   readonly client: TestClient;
@@ -69,11 +70,13 @@ export class TestFrontend implements AsyncDisposable {
     this.clock = clock;
     this.listener = listener;
     this.member = new SoloMember(clock);
+    this.connected = testClients(clock, this.logger);
     this.clients = new Fronts({
       ...soloApiOptions(this.member),
       logger: this.logger,
       statistics: this.statistics,
       slowRequests,
+      clients: this.connected,
       metrics: async () => this.metrics.read(),
       budget: divideBudget(4 * 1024 ** 3),
       configuration: completeConfiguration({ ...stated, cors: allowedOrigins, hostWhitelist: allowedHosts }),

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ApiError, type ApiMethod, type IncomingCall, SlowRequests, startSimulatedApi } from '@quorate/api';
+import { testClients } from '@quorate/api/testing';
 import {
   fastWritesService,
   kvService,
@@ -55,7 +56,12 @@ class TimedMember {
     };
     this.quiet = quiet;
     this.member = member;
-    this.slow = new SlowRequests({ member: replica, logger: { warn }, thresholdMs: 100 });
+    this.slow = new SlowRequests({
+      member: replica,
+      logger: { warn },
+      thresholdMs: 100,
+      clients: testClients(replica.clock),
+    });
     const { name } = member.identity;
     const host = { member: replica, name, clientUrls: [`http://${name}:2379`], clock: replica.clock };
     const rest = { random: seededRandom(1), logger: silentLogger, version: 'test', tickMs: 100 };

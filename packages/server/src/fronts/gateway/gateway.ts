@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import {
   ApiError,
   type ApiMethod,
+  type ConnectedClients,
   type FairPool,
   gatewayRoutes,
   Reservation,
@@ -30,6 +31,7 @@ export type GatewayOptions = {
   /** The memory pool for requests that are being received or executed, and for responses that are still unread. */
   readonly memory: FairPool;
   readonly order: ProposalOrder;
+  readonly clients?: ConnectedClients | undefined;
 };
 
 /** A method with the conversions between JSON and protobuf. */
@@ -99,15 +101,20 @@ export class Gateway {
     assert(found !== undefined, `the gateway has the method ${route}`);
     const { method, encodeRequest, decodeResponse } = found;
     const call = Object.assign(new HttpCall(request, response), { watchFormat: watchJson });
-    const { clock, memory, bodyMaxBytes, bodyTimeoutMs } = this.#options;
+    const { clock, memory, bodyMaxBytes, bodyTimeoutMs, clients } = this.#options;
     const limits = { maxBytes: bodyMaxBytes, reservation: new Reservation(memory, call.connection) };
     // A request stays in memory while its call waits, such as for a leader.
     const held = new Reservation(memory, call.connection);
     const readOne = async (): Promise<Uint8Array> => {
-      const body = await readBody(request, { ...limits, clock, timeoutMs: bodyTimeoutMs });
-      const bytes = encodeRequest(body.toString('utf8'));
-      held.resize(bytes.length);
-      return bytes;
+      try {
+        const body = await readBody(request, { ...limits, clock, timeoutMs: bodyTimeoutMs });
+        const bytes = encodeRequest(body.toString('utf8'));
+        held.resize(bytes.length);
+        return bytes;
+      } catch (error) {
+        clients?.count(call, clock.monotonicMs(), 1, toApiError(error));
+        throw error;
+      }
     };
     const { signal, connection: caller } = call;
     const unread = new Reservation(memory, caller);

@@ -34,6 +34,7 @@ export function openHttp(context: FrontContext, gateway: Gateway, plain: PlainAp
     // Refuse preflights for gRPC paths: a page must not make a gRPC call, which the browser's certificate would
     // authenticate.
     const instead = context.api.methods.has(path) ? notGrpc : webAccess.check(request, response, isKey);
+    if (instead !== null || !(isKey || gateway.serves(path))) countRequest(request, context);
     if (instead !== null) send(response, instead);
     else if (isKey) await plain.handle(request, response);
     else if (gateway.serves(path)) await gateway.handle(request, response, path);
@@ -45,7 +46,15 @@ export function openHttp(context: FrontContext, gateway: Gateway, plain: PlainAp
 
 /** Serves only `/metrics`, `/version`, `/health`, and the probes `/livez` and `/readyz`. */
 export function openProbes(context: FrontContext): Front {
-  return new HttpServer(async (request, response) => send(response, await answer(request, context)), context);
+  return new HttpServer(async (request, response) => {
+    countRequest(request, context);
+    send(response, await answer(request, context));
+  }, context);
+}
+
+/** Counts a request that calls no method of the API, which counts the others. */
+function countRequest({ socket }: HttpRequest, { clients, clock }: FrontContext): void {
+  clients?.count({ connection: socket }, clock.monotonicMs(), 1, null);
 }
 
 function isOpenPath(path: string): boolean {

@@ -1,6 +1,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import type { ConnectedClients } from '@quorate/api';
 import type { HttpExchange } from '@quorate/grpc';
 import type { Clock, Logger } from '@quorate/replica';
 import type { Front } from '../front.ts';
@@ -13,6 +14,14 @@ import { headersMaxBytes, headRefusal, parseRefusal, refusals, useOriginForm } f
 const { createServer } = process.getBuiltinModule('node:http');
 
 type HttpHandler = (request: HttpRequest, response: HttpResponse) => Promise<void>;
+type HttpServerOptions = {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly clients?: ConnectedClients | undefined;
+};
+
+/** The first byte of a TLS handshake. */
+const tlsStart = 22;
 
 /**
  * Serves HTTP/1.1 on connections that a listener has accepted. Node's server parses requests and writes responses.
@@ -22,13 +31,15 @@ export class HttpServer implements Front {
   readonly #server: Server;
   readonly #clock: Clock;
   readonly #logger: Logger;
+  readonly #clients: ConnectedClients | undefined;
   readonly #handle: HttpHandler;
   readonly #connections = new Map<Duplex, HttpConnection>();
   #stopping = false;
 
-  constructor(handle: HttpHandler, options: { readonly clock: Clock; readonly logger: Logger }) {
+  constructor(handle: HttpHandler, options: HttpServerOptions) {
     this.#clock = options.clock;
     this.#logger = options.logger;
+    this.#clients = options.clients;
     this.#handle = handle;
     const server = createServer({
       maxHeaderSize: headersMaxBytes,
@@ -49,7 +60,9 @@ export class HttpServer implements Front {
       this.#begin(response, null);
     });
     server.on('connect', (_request, socket) => this.#refuse(socket, refusals.tunnel));
-    server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
+    server.on('clientError', (error: NodeJS.ErrnoException & { rawPacket?: Buffer }, socket) => {
+      if (error.rawPacket?.[0] === tlsStart)
+        this.#clients?.failures.add(socket as Socket, 'protocol', 'it uses TLS, which this port does not');
       if (error.code?.startsWith('HPE_') === true) this.#refuse(socket, parseRefusal(error));
       else socket.destroy();
     });
@@ -61,6 +74,7 @@ export class HttpServer implements Front {
     const connection = new HttpConnection(socket, this.#clock);
     this.#connections.set(connection.stream, connection);
     socket.once('close', () => this.#connections.delete(connection.stream));
+    this.#clients?.connect(socket, 'http', connection.stream);
     connection.start(this.#server);
   }
 
@@ -78,6 +92,7 @@ export class HttpServer implements Front {
   }
 
   answer(response: HttpResponse): void {
+    this.#clients?.noteHttp(response.req.socket, response.req.headers['user-agent']);
     if (response.req.method === 'OPTIONS' && response.req.url === '*') {
       // `OPTIONS *` asks about the server and not about a route (RFC 9110, section 9.3.7).
       response.writeHead(200, { 'content-length': 0 });

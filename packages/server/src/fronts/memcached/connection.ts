@@ -3,7 +3,6 @@ import { authFailure, type IncomingCall, Reservation, toApiError } from '@quorat
 import { StoreError } from '@quorate/kv';
 import type { Author } from '@quorate/protocol';
 import type { CancelSignal, Timer } from '@quorate/replica';
-import { remoteOf } from '../../network/listen/refusal-log.ts';
 import { carryCertifiedName, certifiedNameOf } from '../../network/tls/certified-name.ts';
 import type { Command, StorageCommand } from './command.ts';
 import { type ItemCommand, failure } from './command-executor.ts';
@@ -70,6 +69,7 @@ export class Connection implements IncomingCall {
     this.#service = service;
     this.connection = { remoteAddress: socket.remoteAddress };
     carryCertifiedName(socket, this.connection);
+    service.clients?.connect(socket, 'memcached', this.connection);
     this.#parser = new CommandParser(service.valueMaxBytes);
     this.#writer = new ReplyWriter(socket, this.connection, service);
     this.#memory = new Reservation(service.memory, this.connection);
@@ -139,7 +139,7 @@ export class Connection implements IncomingCall {
     const refusal = this.#hasRead ? undefined : foreignProtocols.get(bytes[0]);
     this.#hasRead = true;
     if (refusal === undefined) return bytes;
-    this.#service.refusals.add(remoteOf(this.#socket), refusal);
+    this.#service.clients?.failures.add(this.connection, 'protocol', refusal);
     this.#isStopping = true;
     return null;
   }

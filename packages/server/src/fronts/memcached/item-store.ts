@@ -359,7 +359,7 @@ export class ItemStore {
   }
 
   /** A read barrier is not an API method, so it is timed here. A slow barrier is reported as a Range request. */
-  async #linearize(ranges: () => readonly KeyRange[], { connection }: IncomingCall): Promise<void> {
+  async #linearize(ranges: () => readonly KeyRange[], { connection, login }: IncomingCall): Promise<void> {
     const { member, timeoutMaxMs, slowRequests } = this.#options;
     const startedMs = member.clock.monotonicMs();
     const stages = slowRequests?.begin(startedMs, connection);
@@ -371,7 +371,12 @@ export class ItemStore {
       status = toApiError(error)?.status ?? 'internal';
       throw error;
     } finally {
-      slowRequests?.end(range.path, status, call, member.clock.monotonicMs());
+      slowRequests?.end(
+        range.path,
+        status,
+        { ...call, connection, author: login },
+        member.clock.monotonicMs(),
+      );
     }
   }
 

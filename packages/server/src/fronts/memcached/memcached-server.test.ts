@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { Reservation, SlowRequests } from '@quorate/api';
-import { RecordingLogger } from '@quorate/api/testing';
+import { RecordingLogger, testClients } from '@quorate/api/testing';
 import { StoreError } from '@quorate/kv';
 import { ReplicaError } from '@quorate/replica';
 import { ManualClock } from '@quorate/replica/testing';
@@ -360,7 +360,7 @@ test('a get that waits long for its read index is logged as a slow range', async
   const logger = new RecordingLogger();
   await using cache = await TestCache.open(
     clock,
-    new SlowRequests({ member: { clock }, logger, thresholdMs: 100 }),
+    new SlowRequests({ member: { clock }, logger, thresholdMs: 100, clients: testClients(clock) }),
   );
   const { member } = cache.frontend;
   const client = await cache.connect();

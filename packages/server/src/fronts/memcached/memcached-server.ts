@@ -1,6 +1,5 @@
 import type { Socket } from 'node:net';
 import type { FairPool } from '@quorate/api';
-import { RefusalLog } from '../../network/listen/refusal-log.ts';
 import { admitConnection, type Front, type FrontContext } from '../front.ts';
 import { CommandExecutor } from './command-executor.ts';
 import { Connection } from './connection.ts';
@@ -57,7 +56,7 @@ export class MemcachedServer implements Front {
       valueMaxBytes,
       clock,
       logger,
-      refusals: new RefusalLog(clock, logger),
+      clients: context.clients,
     };
   }
 

@@ -1,6 +1,5 @@
-import type { Api, ApiMethod, FairPool, Member, Tokens } from '@quorate/api';
+import type { Api, ApiMethod, ConnectedClients, FairPool, Member, Tokens } from '@quorate/api';
 import type { Clock, Logger } from '@quorate/replica';
-import type { RefusalLog } from '../../network/listen/refusal-log.ts';
 import type { CommandExecutor } from './command-executor.ts';
 import type { ItemStore } from './item-store.ts';
 import type { ServerCommands } from './server-commands.ts';
@@ -22,5 +21,5 @@ export type Service = {
   readonly valueMaxBytes: number;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly refusals: RefusalLog;
+  readonly clients: ConnectedClients | undefined;
 };

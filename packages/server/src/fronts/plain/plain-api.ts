@@ -30,7 +30,7 @@ export class PlainApi {
   }
 
   async handle(request: HttpRequest, response: HttpResponse): Promise<void> {
-    const { api, clock } = this.#context;
+    const { api, clock, clients } = this.#context;
     const call = new HttpCall(request, response);
     // Reserves memory for the request while the call waits, and then for the response until the client has read it.
     const held = new Reservation(api.memory, call.connection);
@@ -49,6 +49,7 @@ export class PlainApi {
     } catch (error) {
       const failure = toApiError(error);
       if (failure === null) throw error;
+      clients?.count(call, clock.monotonicMs(), 1, failure);
       send(response, failureAnswer(failure));
     } finally {
       call.batch?.end();

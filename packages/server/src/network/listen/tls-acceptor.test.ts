@@ -2,9 +2,13 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
+import { Duplex } from 'node:stream';
 import { connect as connectSecurely, type ConnectionOptions, TLSSocket } from 'node:tls';
+import { ConnectFailures } from '@quorate/api';
 import { CertificateAuthority, type CertifiedKey } from '@quorate/certificates';
+import { ManualClock, silentLogger } from '@quorate/replica/testing';
 import { SystemClock } from '../../platform/system-clock.ts';
+import { until } from '../../testing/until.ts';
 import type { CurrentCredentials } from '../tls/current-credentials.ts';
 import { TestCredentials, testCa, validInTests } from '../tls/testing/test-credentials.ts';
 import { Listener } from './listener.ts';
@@ -20,7 +24,7 @@ class SecurePort {
   readonly served: TLSSocket[] = [];
   readonly #port: number;
 
-  static async open(context: TestContext, limits = patient): Promise<SecurePort> {
+  static async open(context: TestContext, limits = patient, failures?: ConnectFailures): Promise<SecurePort> {
     const files = await TestCredentials.create(context);
     const member = { name: 'n1', peerUrl: 'https://127.0.0.1:2380' };
     await files.writePair(testCa.issueMember(member, validInTests()));
@@ -37,6 +41,7 @@ class SecurePort {
       clock: files.clock,
       logger: files.logger,
       limits,
+      failures,
     });
     const clock = new SystemClock();
     const urls = ['https://127.0.0.1:0'];
@@ -115,6 +120,40 @@ test('only clients with a good certificate are served, and the log says why othe
     assert.equal(logger.count(reason), 1, logger.lines.join('\n'));
   }
   assert.equal(port.served.length, 0);
+});
+
+test('failed handshakes are counted with their address and reason, and a probe is none', async (context) => {
+  const failures = new ConnectFailures(new ManualClock(), silentLogger);
+  const port = await SecurePort.open(context, patient, failures);
+  /** Answers the member's certificate with a TLS alert, as the clients of Go, Python and Java do. */
+  const alert = (code: number): void => {
+    const socket = port.dial();
+    socket.once('data', () =>
+      socket.write(Buffer.of(21, 3, 3, 0, 2, 2, code), () => socket.resetAndDestroy()),
+    );
+    const wire = new Duplex({ read: () => undefined, write: (hello, _, done) => socket.write(hello, done) });
+    connectSecurely({ socket: wire, maxVersion: 'TLSv1.2' }).on('error', () => undefined);
+  };
+  await ended(port.dial().end());
+  await ended(port.dial().end('GET / HTTP/1.1\r\n\r\n'));
+  await port.shakeHands(null);
+  for (let time = 0; time < 3; time += 1) await port.shakeHands(alice, { ca: [] });
+  // unknown_ca, bad_certificate, certificate_unknown and certificate_expired (RFC 8446, section 6)
+  for (const code of [48, 42, 46, 45]) alert(code);
+  await until('all have failed', () => failures.list().reduce((sum, { times }) => sum + times, 0) === 7);
+  assert.deepEqual(
+    failures
+      .list()
+      .map(({ host, times, reason }) => `${host} ${times} ${reason}`)
+      .sort(),
+    [
+      "127.0.0.1 1 it broke off the TLS handshake, and may not trust this member's certificate",
+      '127.0.0.1 1 it does not use TLS, which this port demands',
+      "127.0.0.1 1 it finds this member's certificate expired",
+      '127.0.0.1 1 it has shown no certificate',
+      "127.0.0.1 3 it does not trust this member's certificate",
+    ],
+  );
 });
 
 test('a TCP connection whose remote address is gone, as after a reset, is not served', async (context) => {

@@ -1,16 +1,17 @@
 import type { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
-import { FairPool, shareWarning } from '@quorate/api';
+import { type ConnectFailures, FairPool, shareWarning } from '@quorate/api';
 import type { Clock, Logger } from '@quorate/replica';
 import type { TlsParameters, TransportSecurity } from '../../configuration/transport-security.ts';
-import { commonNameOf, describeCertificate } from '../tls/certificate-names.ts';
+import { describeCertificate } from '../tls/certificate-names.ts';
 import { certificateRefusal, explainVerification } from '../tls/certificate-refusal.ts';
-import { rememberCertifiedName } from '../tls/certified-name.ts';
+import { rememberCertificate } from '../tls/certified-name.ts';
 import type { Credentials } from '../tls/credentials.ts';
 import type { CurrentCredentials } from '../tls/current-credentials.ts';
 import { dropsSecret, roleBySecret } from '../tls/secret-holder.ts';
 import { secureContextOptions } from '../tls/secure-context.ts';
+import { explainHandshake } from './handshake-failure.ts';
 import { RefusalLog, remoteOf } from './refusal-log.ts';
 
 export type TlsAcceptorOptions = {
@@ -28,6 +29,8 @@ export type TlsAcceptorOptions = {
   readonly isForMembers?: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** Receives the failed handshakes at a port for clients. Without it, only refused certificates are logged. */
+  readonly failures?: ConnectFailures | undefined;
   readonly limits?: HandshakeLimits;
 };
 
@@ -47,7 +50,7 @@ const defaultLimits: HandshakeLimits = { timeoutMs: 10_000, underWayMax: 1_024 }
 export class TlsAcceptor {
   readonly #options: TlsAcceptorOptions;
   readonly #server: Server;
-  /** The raw sockets of running handshakes, keyed by `endsOf`. Node.js does not expose a TLS socket's raw socket. */
+  /** The raw sockets of running handshakes, keyed by `endsOf`. A TLS socket has no public way to its raw socket. */
   readonly #underWay = new Map<string, Socket>();
   readonly #shares: FairPool;
   readonly #open = new Set<TLSSocket>();
@@ -70,6 +73,9 @@ export class TlsAcceptor {
     this.#server.on('secureConnection', (socket) => this.#secured(socket));
     this.#server.on('tlsClientError', (error, socket) => {
       options.logger.debug({ err: error }, 'a TLS handshake failed');
+      // After a reset, only the raw socket still has the address. A probe that has sent nothing is no failure.
+      const { _parent: raw } = socket as { _parent?: Socket | null };
+      if (raw && raw.bytesRead > 0) options.failures?.add(raw, ...explainHandshake(error));
       // Node.js leaves the socket open after a handshake timeout.
       socket.destroy();
     });
@@ -108,12 +114,13 @@ export class TlsAcceptor {
       this.#refuse(socket, refusal);
       return;
     }
+    this.#options.failures?.noteHandshake(socket);
     this.#open.add(socket);
     socket.once('close', () => this.#open.delete(socket));
     this.#serve(socket);
   }
 
-  /** Returns why the caller may not connect. Otherwise records its certified name, if any, and returns null. */
+  /** Returns why the caller may not connect. Otherwise records its certificate, if any, and returns null. */
   #refusalOf(socket: TLSSocket): string | null {
     // A reset connection has no remote address, but its requests can still be read. It must not pass for a Unix socket.
     if (socket.remoteAddress === undefined && socket.localPort !== undefined)
@@ -127,8 +134,7 @@ export class TlsAcceptor {
       if (isForMembers && role === 'client') {
         return `its certificate for ${describeCertificate(certificate)} is that of a client`;
       }
-      const name = namesUsers || role === 'client' ? commonNameOf(certificate) : null;
-      if (name !== null) rememberCertifiedName(socket, name);
+      rememberCertificate(socket, certificate, namesUsers || role === 'client');
       return null;
     } catch (error) {
       // The certificate is untrusted input. One that Node.js cannot read must not end this process.
@@ -148,9 +154,10 @@ export class TlsAcceptor {
   }
 
   #refuse(socket: TLSSocket, refusal: string): void {
-    const remote = remoteOf(socket);
+    const { failures } = this.#options;
+    if (failures === undefined) this.#refusals.add(remoteOf(socket), refusal);
+    else failures.add(socket, 'client-certificate', refusal);
     socket.destroy();
-    this.#refusals.add(remote, refusal);
   }
 
   #use(credentials: Credentials, before: Credentials): void {

@@ -73,6 +73,8 @@ function requestToWire(request: PeerRequest): wire.Call['request'] {
       return { $case: 'durabilityLog', durabilityLog: request };
     case 'report':
       return { $case: 'report', report: { samples: request.samples } };
+    case 'clients':
+      return { $case: 'clients', clients: request.request };
     case 'snapshot-open':
       return {
         $case: 'snapshotOpen',
@@ -111,6 +113,8 @@ function requestFromWire(request: wire.Call['request']): PeerRequest | null {
       return { type: 'durability-log', ...request.durabilityLog };
     case 'report':
       return { type: 'report', samples: request.report.samples };
+    case 'clients':
+      return { type: 'clients', request: request.clients };
     case 'snapshotOpen':
       return { type: 'snapshot-open', index: request.snapshotOpen.index };
     case 'snapshotRead':
@@ -163,6 +167,8 @@ function responseToWire(response: PeerResponse): wire.Answer['response'] {
       };
     case 'report':
       return { $case: 'report', report: response.state };
+    case 'clients':
+      return { $case: 'clients', clients: response.report };
     case 'snapshot-open': {
       const { index, term, sizeBytes, digest, draft } = response;
       return { $case: 'snapshotOpen', snapshotOpen: { index, term, sizeBytes, digest, draft } };
@@ -214,6 +220,8 @@ function answerFromWire(response: wire.Answer['response']): PeerAnswer {
       return { ok: true, response: { type: 'durability-log', ...response.durabilityLog } };
     case 'report':
       return { ok: true, response: { type: 'report', state: response.report } };
+    case 'clients':
+      return { ok: true, response: { type: 'clients', report: response.clients } };
     case 'snapshotOpen':
       return { ok: true, response: { type: 'snapshot-open', ...response.snapshotOpen } };
     case 'snapshotRead':

@@ -1,4 +1,7 @@
+import type { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
+import { type Certificate, clientText } from '@quorate/api';
+import { commonNameOf } from './certificate-names.ts';
 
 /**
  * The names from the certificates of clients, by socket. A JSON call identifies its connection by the socket, and must
@@ -7,6 +10,7 @@ import type { Socket } from 'node:net';
  */
 const namesBySocket = new WeakMap<Socket, string>();
 const namesByConnection = new WeakMap<object, string>();
+const certificates = new WeakMap<object, Certificate>();
 
 /**
  * The common name in the client's certificate. A client has such a name if `client-cert-auth` is on and a CA in
@@ -17,9 +21,21 @@ export function certifiedNameOf(connection: object): string | null {
   return namesByConnection.get(connection) ?? null;
 }
 
-/** Remembers the name in a certificate that was verified. */
-export function rememberCertifiedName(socket: Socket, name: string): void {
-  namesBySocket.set(socket, name);
+/** Remembers a certificate that was verified. With `namesUser`, its common name is the caller's user name. */
+export function rememberCertificate(socket: Socket, certificate: X509Certificate, namesUser: boolean): void {
+  const name = commonNameOf(certificate);
+  if (namesUser && name !== null) namesBySocket.set(socket, name);
+  const issuer = clientText(certificate.issuer?.replaceAll('\n', ', ') ?? '');
+  certificates.set(socket, {
+    name: clientText(name ?? ''),
+    issuer,
+    expiresMs: certificate.validToDate.getTime(),
+  });
+}
+
+/** Describes the verified certificate of a socket, for reports. */
+export function certificateOf(socket: object): Certificate | undefined {
+  return certificates.get(socket);
 }
 
 /** Copies the certified name of a socket to the gRPC or memcached connection that runs over it. */

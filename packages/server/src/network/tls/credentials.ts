@@ -28,8 +28,8 @@ export type Credentials = {
   readonly expiries: readonly Expiry[];
 };
 
-/** The public part of a cluster secret. */
-export type SecretKey = { readonly id: string; readonly publicKey: KeyObject };
+/** The public part of a cluster secret. `isOld` is true if a rotation is about to drop it. */
+export type SecretKey = { readonly id: string; readonly publicKey: KeyObject; readonly isOld: boolean };
 
 /** The validity period of the certificate in a file, in milliseconds since 1970. */
 export type Expiry = { readonly file: string; readonly fromMs: number; readonly untilMs: number };

@@ -5,6 +5,7 @@ import {
   casOf,
   CertificateError,
   type ClusterSecrets,
+  newestOf,
   parseSecrets,
   secretCaName,
 } from '@quorate/certificates/secret';
@@ -98,7 +99,7 @@ export class SecretCredentials {
     return {
       own: secrets[0].authority().issueMember(identity, valid),
       authorities: casOf(secrets),
-      secrets: secrets.map(({ id, publicKey }) => ({ id, publicKey })),
+      secrets: secrets.map(({ id, publicKey }) => ({ id, publicKey, isOld: id !== newestOf(secrets).id })),
       issuedMs,
     };
   }

@@ -1,5 +1,6 @@
 import {
   type CallStatistics,
+  type ConnectedClients,
   type Histogram,
   type SlowRequests,
   staleMessages,
@@ -11,6 +12,7 @@ import type { ServerConfiguration } from '../../configuration/server-configurati
 import type { MemberSecurity } from '../../network/member-security.ts';
 import type { StandingWarnings } from '../logging/standing-warnings.ts';
 import type { MemberRegistry } from '../metrics/member-registry.ts';
+import { withClientConcerns } from './client-concerns.ts';
 import { concernsOf } from './concerns.ts';
 import { FailingChecks } from './failing-checks.ts';
 import { settingsOf, type Trust } from './settings.ts';
@@ -22,6 +24,7 @@ type CheckedMember = {
   readonly replica: Replica;
   readonly host: { readonly metrics: Pick<MemberRegistry, 'followChecks'> };
   readonly security: MemberSecurity;
+  readonly clients: ConnectedClients;
   readonly tokens: Tokens;
   readonly warnings: StandingWarnings;
   /** The warnings about the configuration that were logged at startup and still apply. */
@@ -85,7 +88,14 @@ export class Checkup {
     const slow = slowRequests && slowStageConcerns(slowRequests.lastMinute(), slowRequests.thresholdMs);
     const atBootstrap = this.#member.bootstrapGuard?.concerns();
     const ofSharing = this.#member.directoryHost?.concerns() ?? [];
-    return [...present, ...(atBootstrap ?? []), ...ofSharing, ...this.#trends.concerns(), ...(slow ?? [])];
+    const all = [
+      ...present,
+      ...(atBootstrap ?? []),
+      ...ofSharing,
+      ...this.#trends.concerns(),
+      ...(slow ?? []),
+    ];
+    return withClientConcerns(all, this.#member.clients, replica.clock.monotonicMs());
   }
 
   async stop(): Promise<void> {

@@ -27,6 +27,6 @@ test('one stall, a few slow requests, and rare ones among very many are no conce
 test('the lines about slow requests are not reported a second time as a recurring warning', () => {
   const warnings = new StandingWarnings(new ManualClock());
   const logger = warnings.observe(silentLogger);
-  for (let line = 0; line < 3; line += 1) logger.warn({ stage: 'flush' }, 'slow request');
+  for (let line = 0; line < 3; line += 1) logger.warn({ client: '10.0.0.8' }, 'slow request');
   assert.deepEqual(warnings.list(), []);
 });

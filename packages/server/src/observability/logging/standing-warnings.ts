@@ -53,8 +53,8 @@ export class StandingWarnings {
 
   #record(fields: object, message: string): void {
     if ('standing' in fields) return setNewest(this.#standing, fields.standing, message);
-    // The diagnosis examines peers, expiry dates and slow requests itself, and so knows when they have recovered.
-    if ('peer' in fields || 'until' in fields || 'stage' in fields) return;
+    // The diagnosis examines peers, expiry dates and clients itself, and so knows when they have recovered.
+    if ('peer' in fields || 'until' in fields || 'client' in fields) return;
     const kind = message
       .split(/\W/)
       .filter((word) => !/\d/.test(word))

@@ -1,6 +1,7 @@
 import {
   alarmName,
   type CallStatistics,
+  type ConnectFailures,
   etcdVersion,
   type Histogram,
   type MethodCount,
@@ -38,6 +39,7 @@ export type MetricSources = {
   };
   readonly peers: () => readonly PeerConnection[];
   readonly calls: CallStatistics;
+  readonly failures: Pick<ConnectFailures, 'totals'>;
   readonly certificates: () => readonly Expiry[];
   /** For each check of `quorate doctor` that the member can run by itself, whether the check fails. */
   readonly checks: () => ReadonlyMap<string, boolean>;
@@ -392,6 +394,13 @@ export const memberMetrics: readonly Metric[] = [
     ({ certificates }) =>
       certificates().map(({ file, untilMs }) => ({ labels: { file }, value: untilMs / 1000 })),
   ),
+  {
+    name: 'quorate_client_connect_failures_total',
+    kind: 'counter',
+    labels: ['reason'],
+    help: 'Handshakes and logins of clients that have failed. The reasons are `member-certificate` (the client does not accept it), `client-certificate`, `protocol`, `interrupted` and `login`.',
+    read: ({ failures }) => Array.from(failures.totals, ([reason, value]) => ({ labels: { reason }, value })),
+  },
   ...backupMetrics,
   ...quotaMetrics,
   gauge(

@@ -11,7 +11,7 @@ import type { SampledMetric } from './metric.ts';
 export type MetricsText = { readonly contentType: string; readonly text: string };
 
 /** The parts of a member that its metrics need. */
-type DescribedMember = Pick<MetricSources, 'replica' | 'calls' | 'version' | 'space'>;
+type DescribedMember = Pick<MetricSources, 'replica' | 'calls' | 'version' | 'space' | 'failures'>;
 
 /**
  * The metrics of one member and its process. Values are read when Prometheus asks for them. Only disk operations are

@@ -1,6 +1,7 @@
+import type { ConnectedClients } from '@quorate/api';
 import type { Store } from '@quorate/kv';
 import type { Space } from '@quorate/protocol/runtime';
-import type { MemberState } from '@quorate/protocol';
+import type { ClientsReport, ClientsRequest, MemberState } from '@quorate/protocol';
 import type { Replica, ReportSource } from '@quorate/replica';
 import type { Expiry } from '../../network/tls/credentials.ts';
 import type { Checkup } from '../diagnosis/checkup.ts';
@@ -12,6 +13,7 @@ export type OwnStateOptions = {
     readonly store: Pick<Store, 'revision' | 'sizeBytes' | 'sizeInUseBytes'>;
   };
   readonly history: Pick<MetricsHistory, 'latest'>;
+  readonly clients: Pick<ConnectedClients, 'report'>;
   /** The version of this release. */
   readonly version: string;
   /** The space on the disk of the data directory, or null if it is not known. */
@@ -33,6 +35,10 @@ export class OwnState implements ReportSource {
   constructor(options: OwnStateOptions) {
     this.#options = options;
     this.#startedMs = options.member.clock.monotonicMs();
+  }
+
+  async clients(request: ClientsRequest): Promise<ClientsReport> {
+    return this.#options.clients.report(request);
   }
 
   async state(samples: number): Promise<MemberState> {

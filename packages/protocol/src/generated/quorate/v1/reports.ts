@@ -4,6 +4,445 @@ import { BinaryWriter } from '../../../wire/binary-writer.ts';
 import { type MessageCodec, ifPresent } from '../../../wire/message-codec.ts';
 import { AlarmType } from '../../etcdserverpb/maintenance.ts';
 
+export type ClientsRequest = {
+  /** Asks for a page of this member's connections, instead of the groups and failures of all members. */
+  memberId: bigint;
+  /** The "next" of the page before. */
+  after: number;
+};
+
+export const ClientsRequest: MessageCodec<ClientsRequest> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.memberId !== 0n) writer.uint32(8).uint64(message.memberId);
+    if (message.after !== 0) writer.uint32(16).uint64(message.after);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: ClientsRequest = { memberId: 0n, after: 0 };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 8:
+          message.memberId = reader.uint64();
+          break;
+        case 16:
+          message.after = reader.uint64Number();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      memberId: ifPresent(base.memberId, BigInt) ?? 0n,
+      after: base.after ?? 0,
+    };
+  },
+};
+
+export type ClientsReport = {
+  /** The members that were asked. */
+  members: AskedMember[];
+  /** The busiest first. */
+  groups: ClientGroup[];
+  /** Whether the quietest groups were left out, because there are too many. */
+  isPartial: boolean;
+  /** The most frequent first. */
+  failures: ConnectFailure[];
+  connections: ClientConnection[];
+  /** Where the next page of connections begins. 0 after the last page. */
+  next: number;
+};
+
+export const ClientsReport: MessageCodec<ClientsReport> = {
+  encode(message, writer = new BinaryWriter()) {
+    for (const each of message.members) AskedMember.encode(each, writer.uint32(10).fork()).join();
+    for (const each of message.groups) ClientGroup.encode(each, writer.uint32(18).fork()).join();
+    if (message.isPartial) writer.uint32(24).bool(message.isPartial);
+    for (const each of message.failures) ConnectFailure.encode(each, writer.uint32(34).fork()).join();
+    for (const each of message.connections) ClientConnection.encode(each, writer.uint32(42).fork()).join();
+    if (message.next !== 0) writer.uint32(48).uint64(message.next);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: ClientsReport = { members: [], groups: [], isPartial: false, failures: [], connections: [], next: 0 };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.members.push(AskedMember.decode(reader, reader.uint32()));
+          break;
+        case 18:
+          message.groups.push(ClientGroup.decode(reader, reader.uint32()));
+          break;
+        case 24:
+          message.isPartial = reader.bool();
+          break;
+        case 34:
+          message.failures.push(ConnectFailure.decode(reader, reader.uint32()));
+          break;
+        case 42:
+          message.connections.push(ClientConnection.decode(reader, reader.uint32()));
+          break;
+        case 48:
+          message.next = reader.uint64Number();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      members: base.members?.map(AskedMember.create) ?? [],
+      groups: base.groups?.map(ClientGroup.create) ?? [],
+      isPartial: base.isPartial ?? false,
+      failures: base.failures?.map(ConnectFailure.create) ?? [],
+      connections: base.connections?.map(ClientConnection.create) ?? [],
+      next: base.next ?? 0,
+    };
+  },
+};
+
+/** A member that was asked for its clients. */
+export type AskedMember = {
+  id: bigint;
+  name: string;
+  /** Why its clients are missing. Empty if it has answered. */
+  problem: string;
+};
+
+export const AskedMember: MessageCodec<AskedMember> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.id !== 0n) writer.uint32(8).uint64(message.id);
+    if (message.name !== '') writer.uint32(18).string(message.name);
+    if (message.problem !== '') writer.uint32(26).string(message.problem);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: AskedMember = { id: 0n, name: '', problem: '' };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 8:
+          message.id = reader.uint64();
+          break;
+        case 18:
+          message.name = reader.string();
+          break;
+        case 26:
+          message.problem = reader.string();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      id: ifPresent(base.id, BigInt) ?? 0n,
+      name: base.name ?? '',
+      problem: base.problem ?? '',
+    };
+  },
+};
+
+/** The connections of one user from one host. Rates and counts cover about the last minute. */
+export type ClientGroup = {
+  /** Empty for clients with neither a login nor a certificate. */
+  user: string;
+  /** An IP address. For a client without one, the name of the member, and the id of the process if it is known. */
+  host: string;
+  /** The connections that are open now. */
+  connections: number;
+  /** The connections that have closed after a request. */
+  closedConnections: number;
+  requestsPerSecond: number;
+  /** The size of the puts, deletions and transactions that have succeeded. */
+  writtenBytesPerSecond: number;
+  /** The watchers that exist now. */
+  watches: number;
+  /** The requests that were answered with an error. */
+  refused: number;
+  certificates: ClientCertificate[];
+};
+
+export const ClientGroup: MessageCodec<ClientGroup> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.user !== '') writer.uint32(10).string(message.user);
+    if (message.host !== '') writer.uint32(18).string(message.host);
+    if (message.connections !== 0) writer.uint32(24).uint32(message.connections);
+    if (message.closedConnections !== 0) writer.uint32(32).uint32(message.closedConnections);
+    if (message.requestsPerSecond !== 0) writer.uint32(41).double(message.requestsPerSecond);
+    if (message.writtenBytesPerSecond !== 0) writer.uint32(49).double(message.writtenBytesPerSecond);
+    if (message.watches !== 0) writer.uint32(56).uint32(message.watches);
+    if (message.refused !== 0) writer.uint32(64).uint32(message.refused);
+    for (const each of message.certificates) ClientCertificate.encode(each, writer.uint32(74).fork()).join();
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: ClientGroup = { user: '', host: '', connections: 0, closedConnections: 0, requestsPerSecond: 0, writtenBytesPerSecond: 0, watches: 0, refused: 0, certificates: [] };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.user = reader.string();
+          break;
+        case 18:
+          message.host = reader.string();
+          break;
+        case 24:
+          message.connections = reader.uint32();
+          break;
+        case 32:
+          message.closedConnections = reader.uint32();
+          break;
+        case 41:
+          message.requestsPerSecond = reader.double();
+          break;
+        case 49:
+          message.writtenBytesPerSecond = reader.double();
+          break;
+        case 56:
+          message.watches = reader.uint32();
+          break;
+        case 64:
+          message.refused = reader.uint32();
+          break;
+        case 74:
+          message.certificates.push(ClientCertificate.decode(reader, reader.uint32()));
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      user: base.user ?? '',
+      host: base.host ?? '',
+      connections: base.connections ?? 0,
+      closedConnections: base.closedConnections ?? 0,
+      requestsPerSecond: base.requestsPerSecond ?? 0,
+      writtenBytesPerSecond: base.writtenBytesPerSecond ?? 0,
+      watches: base.watches ?? 0,
+      refused: base.refused ?? 0,
+      certificates: base.certificates?.map(ClientCertificate.create) ?? [],
+    };
+  },
+};
+
+/** A certificate that a client has shown, and that the member has verified. */
+export type ClientCertificate = {
+  /** The common name. */
+  name: string;
+  issuer: string;
+  /** In milliseconds since 1970. */
+  expiresMs: number;
+  /** Whether it was signed with the cluster secret that the running rotation will drop. */
+  isFromOldSecret: boolean;
+};
+
+export const ClientCertificate: MessageCodec<ClientCertificate> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.name !== '') writer.uint32(10).string(message.name);
+    if (message.issuer !== '') writer.uint32(18).string(message.issuer);
+    if (message.expiresMs !== 0) writer.uint32(24).uint64(message.expiresMs);
+    if (message.isFromOldSecret) writer.uint32(32).bool(message.isFromOldSecret);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: ClientCertificate = { name: '', issuer: '', expiresMs: 0, isFromOldSecret: false };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.name = reader.string();
+          break;
+        case 18:
+          message.issuer = reader.string();
+          break;
+        case 24:
+          message.expiresMs = reader.uint64Number();
+          break;
+        case 32:
+          message.isFromOldSecret = reader.bool();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      name: base.name ?? '',
+      issuer: base.issuer ?? '',
+      expiresMs: base.expiresMs ?? 0,
+      isFromOldSecret: base.isFromOldSecret ?? false,
+    };
+  },
+};
+
+/** The handshakes or logins from one host that have failed for one reason in the last ten minutes. */
+export type ConnectFailure = {
+  host: string;
+  reason: string;
+  times: number;
+  /** The time since the latest failure. */
+  lastAgoMs: number;
+};
+
+export const ConnectFailure: MessageCodec<ConnectFailure> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.host !== '') writer.uint32(10).string(message.host);
+    if (message.reason !== '') writer.uint32(18).string(message.reason);
+    if (message.times !== 0) writer.uint32(24).uint32(message.times);
+    if (message.lastAgoMs !== 0) writer.uint32(32).uint32(message.lastAgoMs);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: ConnectFailure = { host: '', reason: '', times: 0, lastAgoMs: 0 };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.host = reader.string();
+          break;
+        case 18:
+          message.reason = reader.string();
+          break;
+        case 24:
+          message.times = reader.uint32();
+          break;
+        case 32:
+          message.lastAgoMs = reader.uint32();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      host: base.host ?? '',
+      reason: base.reason ?? '',
+      times: base.times ?? 0,
+      lastAgoMs: base.lastAgoMs ?? 0,
+    };
+  },
+};
+
+/** A connection that is open, or has closed in the last minute. */
+export type ClientConnection = {
+  /** The name of the member. */
+  member: string;
+  user: string;
+  host: string;
+  /** The client's port. 0 without TCP. */
+  port: number;
+  /** "grpc", "http", "memcached", "embedded" or "unknown". */
+  protocol: string;
+  userAgent: string;
+  /** The time since it was opened. */
+  ageMs: number;
+  isClosed: boolean;
+  certificate: ClientCertificate | undefined;
+};
+
+export const ClientConnection: MessageCodec<ClientConnection> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.member !== '') writer.uint32(10).string(message.member);
+    if (message.user !== '') writer.uint32(18).string(message.user);
+    if (message.host !== '') writer.uint32(26).string(message.host);
+    if (message.port !== 0) writer.uint32(32).uint32(message.port);
+    if (message.protocol !== '') writer.uint32(42).string(message.protocol);
+    if (message.userAgent !== '') writer.uint32(50).string(message.userAgent);
+    if (message.ageMs !== 0) writer.uint32(56).uint64(message.ageMs);
+    if (message.isClosed) writer.uint32(64).bool(message.isClosed);
+    if (message.certificate !== undefined) ClientCertificate.encode(message.certificate, writer.uint32(74).fork()).join();
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: ClientConnection = { member: '', user: '', host: '', port: 0, protocol: '', userAgent: '', ageMs: 0, isClosed: false, certificate: undefined };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.member = reader.string();
+          break;
+        case 18:
+          message.user = reader.string();
+          break;
+        case 26:
+          message.host = reader.string();
+          break;
+        case 32:
+          message.port = reader.uint32();
+          break;
+        case 42:
+          message.protocol = reader.string();
+          break;
+        case 50:
+          message.userAgent = reader.string();
+          break;
+        case 56:
+          message.ageMs = reader.uint64Number();
+          break;
+        case 64:
+          message.isClosed = reader.bool();
+          break;
+        case 74:
+          message.certificate = ClientCertificate.decode(reader, reader.uint32());
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      member: base.member ?? '',
+      user: base.user ?? '',
+      host: base.host ?? '',
+      port: base.port ?? 0,
+      protocol: base.protocol ?? '',
+      userAgent: base.userAgent ?? '',
+      ageMs: base.ageMs ?? 0,
+      isClosed: base.isClosed ?? false,
+      certificate: ifPresent(base.certificate, ClientCertificate.create),
+    };
+  },
+};
+
 export type RevisionTimesRequest = {
 };
 
@@ -992,6 +1431,17 @@ export const reportsService = {
       responseStream: false as const,
       request: RevisionTimesRequest,
       response: RevisionTimesResponse,
+    },
+    /**
+     * Lists the clients of all members, and those that could not connect. The called member asks the others, and needs no
+     * majority. Only root may call it. Text that a client has chosen is cut and escaped.
+     */
+    clients: {
+      path: '/quorate.v1.Reports/Clients',
+      requestStream: false as const,
+      responseStream: false as const,
+      request: ClientsRequest,
+      response: ClientsReport,
     },
   },
 };

@@ -1,9 +1,11 @@
+import { X509Certificate } from 'node:crypto';
 import type { SlowRequests } from '@quorate/api';
 import type { Clock } from '@quorate/replica';
 import { SystemClock } from '../../../platform/system-clock.ts';
 import { Listener } from '../../../network/listen/listener.ts';
 import { TestFrontend } from '../../../testing/test-frontend.ts';
-import { rememberCertifiedName } from '../../../network/tls/certified-name.ts';
+import { rememberCertificate } from '../../../network/tls/certified-name.ts';
+import { testCa, validInTests } from '../../../network/tls/testing/test-credentials.ts';
 import { RawClient } from './raw-client.ts';
 
 /** memcached's protocol on a real port, in front of a member without consensus. */
@@ -25,7 +27,10 @@ export class TestCache implements AsyncDisposable {
     this.#listener = listener;
     const front = frontend.clients.open('memcachedUrl');
     listener.serve((socket) => {
-      if (this.certifiedName !== null) rememberCertifiedName(socket, this.certifiedName);
+      if (this.certifiedName !== null) {
+        const { certificate } = testCa.issueClient(this.certifiedName, validInTests());
+        rememberCertificate(socket, new X509Certificate(certificate), true);
+      }
       front.accept(frontend.disguise(socket));
     });
   }

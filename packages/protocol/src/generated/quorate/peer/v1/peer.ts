@@ -3,7 +3,7 @@ import { BinaryReader } from '../../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../../wire/binary-writer.ts';
 import { type MessageCodec, createCase, ifPresent, noBytes } from '../../../../wire/message-codec.ts';
 import { DurableWrite, Lineage } from '../../command/v1/command.ts';
-import { MemberState } from '../../v1/reports.ts';
+import { ClientsReport, ClientsRequest, MemberState } from '../../v1/reports.ts';
 
 export const RefusalReason = {
   REFUSAL_REASON_UNSPECIFIED: 0,
@@ -646,6 +646,7 @@ export type Call = {
     | { $case: 'leaseTimes'; leaseTimes: LeaseTimesRequest }
     | { $case: 'durabilityLog'; durabilityLog: DurabilityLogRequest }
     | { $case: 'report'; report: ReportRequest }
+    | { $case: 'clients'; clients: ClientsRequest }
     | undefined;
   /** As in a Message. */
   history?: HistoryClaim | undefined;
@@ -693,6 +694,9 @@ export const Call: MessageCodec<Call> = {
         break;
       case 'report':
         ReportRequest.encode(message.request.report, writer.uint32(402).fork()).join();
+        break;
+      case 'clients':
+        ClientsRequest.encode(message.request.clients, writer.uint32(410).fork()).join();
         break;
     }
     if (message.history !== undefined) HistoryClaim.encode(message.history, writer.uint32(122).fork()).join();
@@ -747,6 +751,9 @@ export const Call: MessageCodec<Call> = {
         case 402:
           message.request = { $case: 'report', report: ReportRequest.decode(reader, reader.uint32()) };
           break;
+        case 410:
+          message.request = { $case: 'clients', clients: ClientsRequest.decode(reader, reader.uint32()) };
+          break;
         case 122:
           message.history = HistoryClaim.decode(reader, reader.uint32());
           break;
@@ -760,7 +767,7 @@ export const Call: MessageCodec<Call> = {
   create(base = {}) {
     return {
       id: base.id ?? 0,
-      request: createCase(base.request, { ping: PingRequest.create, snapshotOpen: SnapshotOpenRequest.create, snapshotRead: SnapshotReadRequest.create, digest: DigestRequest.create, changeMembership: ChangeMembershipRequest.create, transferLeadership: TransferLeadershipRequest.create, raiseVersion: RaiseVersionRequest.create, condition: ConditionRequest.create, renewLease: RenewLeaseRequest.create, leaseRemaining: LeaseRemainingRequest.create, leaseTimes: LeaseTimesRequest.create, durabilityLog: DurabilityLogRequest.create, report: ReportRequest.create }),
+      request: createCase(base.request, { ping: PingRequest.create, snapshotOpen: SnapshotOpenRequest.create, snapshotRead: SnapshotReadRequest.create, digest: DigestRequest.create, changeMembership: ChangeMembershipRequest.create, transferLeadership: TransferLeadershipRequest.create, raiseVersion: RaiseVersionRequest.create, condition: ConditionRequest.create, renewLease: RenewLeaseRequest.create, leaseRemaining: LeaseRemainingRequest.create, leaseTimes: LeaseTimesRequest.create, durabilityLog: DurabilityLogRequest.create, report: ReportRequest.create, clients: ClientsRequest.create }),
       history: ifPresent(base.history, HistoryClaim.create),
     };
   },
@@ -783,6 +790,7 @@ export type Answer = {
     | { $case: 'leaseTimes'; leaseTimes: LeaseTimesResponse }
     | { $case: 'durabilityLog'; durabilityLog: DurabilityLogResponse }
     | { $case: 'report'; report: MemberState }
+    | { $case: 'clients'; clients: ClientsReport }
     | undefined;
 };
 
@@ -831,6 +839,9 @@ export const Answer: MessageCodec<Answer> = {
         break;
       case 'report':
         MemberState.encode(message.response.report, writer.uint32(402).fork()).join();
+        break;
+      case 'clients':
+        ClientsReport.encode(message.response.clients, writer.uint32(410).fork()).join();
         break;
     }
     return writer;
@@ -887,6 +898,9 @@ export const Answer: MessageCodec<Answer> = {
         case 402:
           message.response = { $case: 'report', report: MemberState.decode(reader, reader.uint32()) };
           break;
+        case 410:
+          message.response = { $case: 'clients', clients: ClientsReport.decode(reader, reader.uint32()) };
+          break;
         default:
           reader.skip(tag);
       }
@@ -897,7 +911,7 @@ export const Answer: MessageCodec<Answer> = {
   create(base = {}) {
     return {
       id: base.id ?? 0,
-      response: createCase(base.response, { refusal: Refusal.create, ping: PingResponse.create, snapshotOpen: SnapshotOpenResponse.create, snapshotRead: SnapshotReadResponse.create, digest: DigestResponse.create, changeMembership: ChangeMembershipResponse.create, transferLeadership: TransferLeadershipResponse.create, raiseVersion: RaiseVersionResponse.create, condition: ConditionResponse.create, renewLease: RenewLeaseResponse.create, leaseRemaining: LeaseRemainingResponse.create, leaseTimes: LeaseTimesResponse.create, durabilityLog: DurabilityLogResponse.create, report: MemberState.create }),
+      response: createCase(base.response, { refusal: Refusal.create, ping: PingResponse.create, snapshotOpen: SnapshotOpenResponse.create, snapshotRead: SnapshotReadResponse.create, digest: DigestResponse.create, changeMembership: ChangeMembershipResponse.create, transferLeadership: TransferLeadershipResponse.create, raiseVersion: RaiseVersionResponse.create, condition: ConditionResponse.create, renewLease: RenewLeaseResponse.create, leaseRemaining: LeaseRemainingResponse.create, leaseTimes: LeaseTimesResponse.create, durabilityLog: DurabilityLogResponse.create, report: MemberState.create, clients: ClientsReport.create }),
     };
   },
 };
