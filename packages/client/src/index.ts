@@ -35,6 +35,7 @@ export {
   exists,
   missing,
 } from './keys/compare.ts';
+export type { Clients, ClientsOptions } from './administration/clients.ts';
 export type { BackupDiagnosis, MemberDiagnosis, PeerDiagnosis } from './administration/diagnosis.ts';
 export type { Defragmentation } from './administration/defragment.ts';
 export type { Quota, QuotaLimits, Quotas } from './administration/quotas.ts';

@@ -44,7 +44,7 @@ const clientMethods: Methods = {
   watch: ['k'], rangePage: [range], count: [range], putMany: [[['k', 'v']]], getMany: [['k']], transaction: [],
   compact: [1], members: [], addMember: [[]], removeMember: [1n], updateMember: [1n, []], promoteMember: [1n],
   moveLeader: [endpoints, 1n], status: [endpoints], diagnose: [endpoints], release: [endpoints], alarms: [],
-  clusterVersion: [], raiseClusterVersion: [], hashKv: [endpoints, 0], revisionTimes: [endpoints], usage: ['k'],
+  clients: [], clusterVersion: [], raiseClusterVersion: [], hashKv: [endpoints, 0], revisionTimes: [endpoints], usage: ['k'],
   defragment: [endpoints], clearAlarm: [{}], snapshot: [], grantLease: [], createLease: [], renewLease: [1n], revokeLease: [1n],
   leaseStatus: [1n], leases: [], lock: ['k', work], campaign: ['k', 'v'], leader: ['k'], observe: ['k'],
   namespace: ['a/'], values: ['a/', undefined], live: ['k'], liveMap: ['a/'],

@@ -11,6 +11,8 @@ export {
   type CallOptions,
   type Candidacy,
   type Clock,
+  type Clients,
+  type ClientsOptions,
   type ClusterMember,
   type ClusterVersion,
   compare,

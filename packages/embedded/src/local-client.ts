@@ -40,8 +40,9 @@ export class LocalConnection implements Connection, OperationConnection {
   readonly isLocal = true;
   readonly #member: LocalMember;
   readonly #credentials: Credentials;
+  readonly #closed = Promise.withResolvers<void>();
   /** Identifies this client to the member, whose limits count requests by connection. */
-  readonly #caller = {};
+  readonly #caller = { whenClosed: this.#closed.promise };
   readonly #closing = new CallSignal();
   /** The writes that are made in one iteration share an entry of the log. */
   readonly #writes = new Operations(this);
@@ -141,6 +142,7 @@ export class LocalConnection implements Connection, OperationConnection {
 
   close(): void {
     this.#closing.abort();
+    this.#closed.resolve();
   }
 
   /** Uses the present token. */
@@ -206,6 +208,7 @@ export class LocalConnection implements Connection, OperationConnection {
     const metadata = (name: string): string | null => {
       if (name === 'user-agent') return 'quorate-client';
       if (name === 'quorate-in-process') return 'true';
+      if (name === 'quorate-process') return String(process.pid);
       // This member is always the right one. The client needs its history id for the writes that it sends to the others.
       return name === 'quorate-history' ? '0' : (all[name] ?? null);
     };

@@ -25,7 +25,7 @@ export async function inspectCluster(program: Program, engine: EngineKind): Prom
         roles.permissions('role-0'),
       ]),
     async () => compareHashes(program, endpoint),
-    async () => client.diagnose(endpoint),
+    async () => Promise.all([client.diagnose(endpoint), client.clients({ withConnections: serializable })]),
     async () => readSnapshot(program, endpoint),
     async () => findLease(program),
     async () => defragment(program, endpoint, engine),
