@@ -108,6 +108,7 @@ const sections: readonly Section[] = [
       ],
       'Daily work': [
         'docs/operating/monitoring.md',
+        'docs/operating/clients.md',
         'docs/operating/console.md',
         'docs/operating/troubleshooting.md',
         'docs/operating/stuck-jobs.md',

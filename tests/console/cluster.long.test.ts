@@ -51,6 +51,35 @@ describe('the page Cluster', { skip: noBrowser }, () => {
     await health(page).getByText(`The cluster cannot write, or ${follower.name} is cut off`).waitFor();
   });
 
+  test('shows root who is connected, and who could not connect', async () => {
+    await using cluster = await TestCluster.start({ secure: false });
+    await using browser = await ConsoleBrowser.open();
+    const name = '<b>files';
+    for (const user of ['root', name]) await cluster.client.users.add(user, { password: 'secret' });
+    await cluster.client.users.grantRole('root', 'root');
+    await cluster.client.authentication.enable();
+    await assert.rejects(cluster.connect({ user: { name, password: 'secret' } }).put('a', 'b'), /permission/);
+    await assert.rejects(cluster.connect({ user: { name, password: 'wrong' } }).get('a'));
+    const visit = async (user: string): Promise<Page> => {
+      const page = await browser.visit(cluster.member(0).endpoint);
+      await page.getByLabel('User').fill(user);
+      await page.getByLabel('Password').fill('secret');
+      await page.getByRole('button', { name: 'Log in' }).click();
+      await health(page).waitFor();
+      return page;
+    };
+    const page = await visit('root');
+    await page
+      .getByRole('region', { name: 'Clients' })
+      .getByRole('row', { name: /^<b>files .*127\.0\.0\.1/ })
+      .waitFor();
+    await page.getByRole('cell', { name: 'its password for the user <b>files is wrong' }).waitFor();
+    await browser.capture(page, 'cluster-clients');
+    const other = await visit(name);
+    await other.getByRole('heading', { name: 'Members' }).waitFor();
+    assert.equal(await other.getByRole('heading', { name: 'Clients' }).count(), 0);
+  });
+
   test('removes a member, and adds another one with the command that it shows', async () => {
     await using cluster = await TestCluster.start({ secure: false });
     await using browser = await ConsoleBrowser.open();

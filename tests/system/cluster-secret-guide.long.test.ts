@@ -40,7 +40,17 @@ test('the guide to the cluster secret, with logins', {
   await asRoot('quorate user add app <<< password; quorate user grant-role app root; cp -r certs old');
   assert.equal((await asApplication('old')).stdout, 'hello');
 
-  await guide.succeeds(rotate);
+  const checks = [];
+  for (const line of rotate.trim().split('\n')) {
+    member.output = '';
+    if (line.startsWith('quorate clients')) {
+      await asApplication(checks.length === 0 ? 'old' : 'certs');
+      checks.push(await asRoot(line));
+    } else await guide.succeeds(line);
+    if (line.includes('rotate')) await member.prints(/new connections use the new content/);
+  }
+  assert.match(checks[0], /^app .* app, old secret$/m);
+  assert.match(checks[1], /^app .* (app, old secret; )?app$/m);
   await eventually('the member has only the new secret', async () => {
     assert.notEqual((await asApplication('old')).code, 0);
     assert.equal((await asApplication('certs')).stdout, 'hello');

@@ -30,6 +30,7 @@ export const clientCommands: CommandTable = {
   jobs: async () => (await import('./jobs.ts')).addJobs,
   queues: async () => (await import('./queues.ts')).addQueues,
   status: async () => (await import('./status.ts')).addStatus,
+  clients: async () => (await import('./clients.ts')).addClients,
   usage: async () => (await import('./usage.ts')).addUsage,
   quota: async () => (await import('./quota.ts')).addQuota,
   member: async () => (await import('./member.ts')).addMember,

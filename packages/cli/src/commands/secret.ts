@@ -16,8 +16,9 @@ const rotateDescription = `Replaces the secret of a running cluster in three ste
 Change one copy of the file, and copy it to every member after each step. Members read it within ten seconds.`;
 
 const nextSteps: Readonly<Record<RotationStep, string>> = {
-  add: 'Then give each application new files from "quorate certs create --overwrite", and run the step "switch".',
-  switch: 'When all have read it, run the step "finish".',
+  add: 'Then give each application new files from "quorate certs create --overwrite", check "quorate clients", and run the step "switch".',
+  switch:
+    'When all have read it, and "quorate clients" shows no application with the old secret, run the step "finish".',
   finish: 'They then refuse any earlier secret.',
 };
 

@@ -1,11 +1,12 @@
 /**
  * Formats rows under headings, in columns as wide as their widest cell. Cells may have colours. Columns from the position
- * `numbersFrom` on are aligned to the right.
+ * `numbersFrom` on, and before `numbersEnd`, are aligned to the right.
  */
 export function formatTable(
   headings: readonly string[],
   rows: readonly (readonly string[])[],
   numbersFrom = Number.POSITIVE_INFINITY,
+  numbersEnd = Number.POSITIVE_INFINITY,
 ): string {
   const widths = headings.map((heading, column) =>
     Math.max(width(heading), ...rows.map((row) => width(row[column] ?? ''))),
@@ -14,7 +15,7 @@ export function formatTable(
     cells
       .map((cell, column) => {
         const space = ' '.repeat(Math.max(0, (widths[column] ?? 0) - width(cell)));
-        return column < numbersFrom ? cell + space : space + cell;
+        return column < numbersFrom || column >= numbersEnd ? cell + space : space + cell;
       })
       .join('  ')
       .trimEnd();

@@ -1,3 +1,4 @@
+import { may } from '../../api/rights.ts';
 import { CommandBlock } from '../../components/command-block.tsx';
 import { shownName } from '../../components/shown-name.ts';
 import { Notice } from '../../components/notice.tsx';
@@ -5,6 +6,7 @@ import { counted, formatCount } from '../../components/units.ts';
 import type { PageProps } from '../page.ts';
 import { AddMember } from './add-member.tsx';
 import { Alarms } from './alarms.tsx';
+import { ClientTables } from './client-tables.tsx';
 import { FailoverSteps } from './failover-steps.tsx';
 import { HistoryPlots } from './history-plots.tsx';
 import { HealthBanner } from './health-banner.tsx';
@@ -57,6 +59,7 @@ export function ClusterPage({ api }: PageProps) {
       )}
       <CommandBlock command="quorate status" />
       <HistoryPlots view={view} />
+      {may.administer() && <ClientTables api={api} />}
     </Questions>
   );
 }
