@@ -5,7 +5,7 @@ export { subjectOf } from './audit/audited-subject.ts';
 export { LoginAttempts } from './auth/login-attempts.ts';
 export type { Bcrypt, BcryptTask } from './auth/bcrypt.ts';
 export { type Credentials, PasswordHashes } from './auth/password-hash.ts';
-export { RecentEntries } from './auth/recent-entries.ts';
+export { RecentEntries } from './recent-entries.ts';
 export { SimpleTokens, type TokenKeys } from './auth/simple-tokens.ts';
 export { knownTokensMax, type TokenClaims, tokenMaxLength, type Tokens } from './auth/token-issuer.ts';
 export { callTimes, type IncomingCall } from './calls/call-context.ts';

@@ -1,4 +1,4 @@
-import { RecentEntries } from './recent-entries.ts';
+import { RecentEntries } from '../recent-entries.ts';
 
 export type FailureLimitOptions = {
   /** The number of failures that are allowed before attempts must wait. */

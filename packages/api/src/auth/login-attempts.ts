@@ -5,7 +5,7 @@ import { AuthenticationError } from '../errors/authentication-error.ts';
 import type { Member } from '../member.ts';
 import { clientNetwork } from './client-network.ts';
 import { groupOf, type LoginKeys, LoginLimits } from './login-limits.ts';
-import { RecentEntries } from './recent-entries.ts';
+import { RecentEntries } from '../recent-entries.ts';
 
 /** Who wants to log in, with which password, and from where. */
 export type LoginAttempt = {

@@ -1,6 +1,6 @@
 import type { Clock } from '@quorate/replica';
 import { FailureLimit } from './failure-limit.ts';
-import { RecentEntries } from './recent-entries.ts';
+import { RecentEntries } from '../recent-entries.ts';
 
 /** The keys under which an attempt to log in is counted. */
 export type LoginKeys = {

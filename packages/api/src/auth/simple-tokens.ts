@@ -2,7 +2,7 @@ import type { Clock } from '@quorate/replica';
 import assert from 'node:assert/strict';
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { AuthenticationError } from '../errors/authentication-error.ts';
-import { RecentEntries } from './recent-entries.ts';
+import { RecentEntries } from '../recent-entries.ts';
 import { knownTokensMax, type TokenClaims, tokenMaxLength, type Tokens } from './token-issuer.ts';
 
 /** The key that all members share. */

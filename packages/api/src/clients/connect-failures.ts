@@ -1,6 +1,6 @@
 import type { ConnectFailure } from '@quorate/protocol';
 import type { Clock, Logger } from '@quorate/replica';
-import { RecentEntries } from '../auth/recent-entries.ts';
+import { RecentEntries } from '../recent-entries.ts';
 import type { Connection } from '../calls/fair-pool.ts';
 import { clientText, hostOf } from './client-text.ts';
 import { RecentSum } from './recent-sum.ts';

@@ -2,7 +2,7 @@ import { hash, randomUUID } from 'node:crypto';
 import { type Author, authService } from '@quorate/protocol';
 import type { Authentication } from '../auth/authentication.ts';
 import { attemptAt } from '../auth/login-attempts.ts';
-import { RecentEntries } from '../auth/recent-entries.ts';
+import { RecentEntries } from '../recent-entries.ts';
 import { ApiError } from '../errors/api-error.ts';
 import { authErrors } from '../errors/error-table.ts';
 import type { Member } from '../member.ts';
