@@ -4,8 +4,8 @@ import type { ClientGroup, ConnectFailure } from '@quorate/protocol';
 const rowsMax = 250;
 
 /** How busy a client is. A written KiB counts as much as a request. */
-function loadOf({ requestsPerSecond, writtenBytesPerSecond }: ClientGroup): number {
-  return requestsPerSecond + writtenBytesPerSecond / 1024;
+export function loadOf(requests: number, writtenBytes: number): number {
+  return requests + writtenBytes / 1024;
 }
 
 /**
@@ -13,7 +13,8 @@ function loadOf({ requestsPerSecond, writtenBytesPerSecond }: ClientGroup): numb
  * an old secret have a limit of their own, because a rotation cuts them off however quiet they are.
  */
 export function busiestGroups(groups: readonly ClientGroup[]): ClientGroup[] {
-  const sorted = groups.toSorted((one, other) => loadOf(other) - loadOf(one));
+  const load = (group: ClientGroup): number => loadOf(group.requestsPerSecond, group.writtenBytesPerSecond);
+  const sorted = groups.toSorted((one, other) => load(other) - load(one));
   const old = sorted.slice(rowsMax).filter((each) => each.certificates.some((one) => one.isFromOldSecret));
   return [...sorted.slice(0, rowsMax), ...old.slice(0, rowsMax)];
 }
@@ -31,7 +32,9 @@ export function mergeGroups(groups: readonly ClientGroup[]): ClientGroup[] {
       watches: sum.watches + each.watches,
       refused: sum.refused + each.refused,
       certificates: sum.certificates.concat(
-        each.certificates.filter((one) => !sum.certificates.some((other) => isSame(one, other))),
+        each.certificates.filter(
+          (one) => !sum.certificates.some(({ name, issuer }) => name === one.name && issuer === one.issuer),
+        ),
       ),
     })),
   );
@@ -48,8 +51,4 @@ export function mergeFailures(failures: readonly ConnectFailure[]): ConnectFailu
     })),
   );
   return merged.sort((one, other) => other.times - one.times).slice(0, rowsMax);
-}
-
-function isSame(one: ClientGroup['certificates'][number], other: typeof one): boolean {
-  return one.name === other.name && one.issuer === other.issuer && one.expiresMs === other.expiresMs;
 }

@@ -8,7 +8,7 @@ export const trafficWindowMs = 60_000;
 /** The rates of a new client cover its lifetime, but at least this time, so that one request is no flood. */
 const rateSpanMinMs = 5_000;
 
-/** What one user has done at this member in the last minute, from one host and with one certificate. */
+/** What one user has done at this member in the last minute, from one host and with certificates of one name and issuer. */
 export class ClientTraffic {
   readonly user: string;
   readonly host: string;

@@ -43,13 +43,17 @@ test('a flood from many addresses fills neither the table nor the log, and hides
   assert.equal(logger.lines.length, 30);
 });
 
-test('interrupted handshakes count only if a host completes none between them', () => {
+test('interrupted handshakes count only if a host interrupts more than it completes', () => {
   const { logger, failures, fail } = member();
   for (let command = 0; command < 10; command += 1) {
     for (let time = 0; time < 2; time += 1) fail('10.0.0.1', 'broke off', 'interrupted');
-    failures.noteHandshake({ remoteAddress: '10.0.0.1' });
+    for (let time = 0; time < 5; time += 1) failures.noteHandshake({ remoteAddress: '10.0.0.1' });
   }
   assert.deepEqual([failures.list(), logger.lines, failures.totals.get('interrupted')], [[], [], 0]);
-  for (let time = 0; time < 4; time += 1) fail('10.0.0.1', 'broke off', 'interrupted');
-  assert.equal(failures.list()[0].times, 2);
+  // A health check from the same host does not hide a program that is cut off.
+  for (let time = 1; time <= 20; time += 1) {
+    fail('10.0.0.1', 'broke off', 'interrupted');
+    if (time % 2 === 0) failures.noteHandshake({ remoteAddress: '10.0.0.1' });
+  }
+  assert.equal(failures.list()[0].times, 17);
 });

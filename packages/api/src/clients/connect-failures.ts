@@ -21,8 +21,8 @@ type Entry = { readonly host: string; readonly reason: string; readonly times: R
 const windowMs = 10 * 60_000;
 const entriesMax = 250;
 /**
- * A host's interrupted handshakes count from this one in a row on. A correct command interrupts one now and then, when
- * another member has answered it first.
+ * An interrupted handshake counts only when its host has interrupted this many more than it has completed. A correct
+ * command interrupts one now and then, when another member has answered it first.
  */
 const interruptedMin = 3;
 const reasonMaxLength = 400;
@@ -40,7 +40,7 @@ export class ConnectFailures {
   /** When each host was logged, the earliest first. */
   readonly #loggedMs = new Map<string, number>();
 
-  /** How many handshakes each host has interrupted since it completed one. */
+  /** Each host's interrupted handshakes less its completed ones, kept between 0 and `interruptedMin`. */
   readonly #interrupted = new RecentEntries<number>(10_000);
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, logger: Pick<Logger, 'warn'>) {
@@ -52,11 +52,7 @@ export class ConnectFailures {
   add({ remoteAddress }: Connection, kind: ConnectFailureKind, text: string): void {
     const nowMs = this.#clock.monotonicMs();
     const host = hostOf(remoteAddress ?? 'local');
-    if (kind === 'interrupted') {
-      const inRow = (this.#interrupted.get(host) ?? 0) + 1;
-      this.#interrupted.set(host, inRow);
-      if (inRow < interruptedMin) return;
-    }
+    if (kind === 'interrupted' && this.#changeInterrupted(host, 1) < interruptedMin) return;
     const reason = clientText(text, reasonMaxLength);
     const key = `${host} ${reason}`;
     const entry = this.#entries.get(key) ?? { host, reason, times: new RecentSum(windowMs), lastMs: nowMs };
@@ -77,7 +73,7 @@ export class ConnectFailures {
 
   /** A client's TLS handshake has succeeded. */
   noteHandshake({ remoteAddress }: Connection): void {
-    this.#interrupted.delete(hostOf(remoteAddress ?? 'local'));
+    this.#changeInterrupted(hostOf(remoteAddress ?? 'local'), -1);
   }
 
   /** The failures of the last ten minutes, the most frequent first. */
@@ -91,6 +87,12 @@ export class ConnectFailures {
     }))
       .filter(({ times }) => times > 0)
       .sort((one, other) => other.times - one.times);
+  }
+
+  #changeInterrupted(host: string, change: 1 | -1): number {
+    const count = Math.min(Math.max((this.#interrupted.get(host) ?? 0) + change, 0), interruptedMin);
+    this.#interrupted.set(host, count);
+    return count;
   }
 
   #mayLog(host: string, nowMs: number): boolean {

@@ -9,7 +9,7 @@ import type { CallContext } from '../calls/call-context.ts';
 import type { Connection } from '../calls/fair-pool.ts';
 import type { ApiError } from '../errors/api-error.ts';
 import { replicaErrors } from '../errors/error-table.ts';
-import { busiestGroups } from './client-groups.ts';
+import { busiestGroups, loadOf, mergeGroups } from './client-groups.ts';
 import { clientText, hostOf } from './client-text.ts';
 import { type Certificate, ClientTraffic, trafficWindowMs } from './client-traffic.ts';
 import type { ConnectFailures } from './connect-failures.ts';
@@ -52,6 +52,8 @@ type Entry = {
 
 /** Of the clients without an open connection, the member remembers from this many to twice as many. */
 const absentMin = 500;
+/** A client with less load in the last minute explains no slow or refused request. */
+const busyLoadMin = 300;
 const closedMax = 500;
 const pageMax = 250;
 /** A report lets other work run after this many clients. */
@@ -138,11 +140,13 @@ export class ConnectedClients {
     return traffic;
   }
 
-  /** The client with the highest load, or undefined if there is none. */
+  /** The client with the highest load. Undefined if all clients are quiet. */
   busiest(): ClientGroup | undefined {
     const nowMs = this.#options.clock.monotonicMs();
-    const active = [...this.#traffic.values()].filter(({ requests }) => requests.read(nowMs) > 0);
-    return busiestGroups(this.#read(active))[0];
+    const active = [...this.#traffic.values()].filter(
+      ({ requests, writtenBytes }) => loadOf(requests.read(nowMs), writtenBytes.read(nowMs)) >= busyLoadMin,
+    );
+    return busiestGroups(mergeGroups(this.#read(active)))[0];
   }
 
   /** Answers the request for this member alone. */
@@ -172,27 +176,29 @@ export class ConnectedClients {
     const page = [...[...this.#open].filter(isListed).slice(0, pageMax), ...this.#closed.filter(isListed)]
       .sort((one, other) => one.id - other.id)
       .slice(0, pageMax);
-    const connections = page.map(({ traffic, port, protocol, userAgent, openedMs, closedMs }) => ({
-      member: this.#options.name,
-      user: traffic.user,
-      host: traffic.host,
-      port,
-      protocol,
-      userAgent: userAgent ?? '',
-      ageMs: Math.round(nowMs - openedMs),
-      isClosed: closedMs !== null,
-      certificate: this.#certificateOf(traffic),
-    }));
+    const connections = page.map(
+      ({ traffic, certificate, port, protocol, userAgent, openedMs, closedMs }) => ({
+        member: this.#options.name,
+        user: traffic.user,
+        host: traffic.host,
+        port,
+        protocol,
+        userAgent: userAgent ?? '',
+        ageMs: Math.round(nowMs - openedMs),
+        isClosed: closedMs !== null,
+        certificate: this.#certificateOf(certificate),
+      }),
+    );
     return ClientsReport.create({ connections, next: page[pageMax - 1]?.id ?? 0 });
   }
 
   #read(clients: readonly ClientTraffic[]): ClientGroup[] {
     const nowMs = this.#options.clock.monotonicMs();
-    const groups = clients.map((each) => each.read(nowMs, this.#certificateOf(each)));
+    const groups = clients.map((each) => each.read(nowMs, this.#certificateOf(each.certificate)));
     return groups.filter((each) => each.connections + each.watches + each.requestsPerSecond > 0);
   }
 
-  #certificateOf({ certificate }: ClientTraffic): ClientCertificate | undefined {
+  #certificateOf(certificate: Certificate | undefined): ClientCertificate | undefined {
     return (
       certificate && {
         ...certificate,
@@ -244,7 +250,7 @@ export class ConnectedClients {
 
   #find(login: string | undefined, host: string, certificate: Certificate | undefined): ClientTraffic {
     const user = login === undefined ? (certificate?.name ?? '') : clientText(login);
-    const key = JSON.stringify([user, host, certificate]);
+    const key = JSON.stringify([user, host, certificate?.name, certificate?.issuer]);
     let traffic = this.#traffic.get(key);
     if (traffic !== undefined) return traffic;
     const nowMs = this.#options.clock.monotonicMs();

@@ -1,5 +1,6 @@
 import type { BatchedCall, IncomingCall } from '../calls/call-context.ts';
 import { authErrors, storeErrors, toApiError } from '../errors/error-table.ts';
+import type { ConnectedClients } from '../clients/connected-clients.ts';
 import type { Member } from '../member.ts';
 import type { ApiMethod } from '../method.ts';
 import { BasicLogins, type LoginParts } from './basic-logins.ts';
@@ -25,9 +26,14 @@ const staleLoginMessages: ReadonlySet<string> = new Set([
 export class PlainRoutes {
   readonly #methods: ReadonlyMap<string, ApiMethod>;
   readonly #member: Member;
+  readonly #clients: ConnectedClients | undefined;
   readonly #logins: BasicLogins;
 
-  constructor(methods: ReadonlyMap<string, ApiMethod>, parts: LoginParts) {
+  constructor(
+    methods: ReadonlyMap<string, ApiMethod>,
+    parts: LoginParts & { readonly clients?: ConnectedClients | undefined },
+  ) {
+    this.#clients = parts.clients;
     this.#methods = methods;
     this.#member = parts.member;
     this.#logins = new BasicLogins(parts);
@@ -35,8 +41,10 @@ export class PlainRoutes {
 
   /** Answers a request for whose path `isPathOfKeys` holds. Rejects only for a fault of the server. */
   async answer(message: PlainMessage, incoming: IncomingCall): Promise<PlainAnswer> {
+    let isParsed = false;
     try {
       const request = parseRequest(withoutAlias(message));
+      isParsed = true;
       const attempt = async (): Promise<PlainAnswer> => this.#execute(request, message, incoming);
       return await attempt().catch(async (error: unknown) => {
         const hasLogin = headerOf(message, 'authorization') !== undefined;
@@ -46,6 +54,8 @@ export class PlainRoutes {
     } catch (error) {
       const failure = toApiError(error);
       if (failure === null) throw error;
+      // The pipeline counts the requests that reach it.
+      if (!isParsed) this.#clients?.count(incoming, this.#member.clock.monotonicMs(), 1, failure);
       return passingFailureAnswer(message, failure) ?? failureAnswer(failure);
     }
   }

@@ -3,6 +3,7 @@ import { JoinedMessages, type WatchCreateRequest, type WatchRequest, watchServic
 import type { Random, Timer } from '@quorate/replica';
 import type { Auditor } from '../audit/audit-event.ts';
 import type { ConnectedClients } from '../clients/connected-clients.ts';
+import { ApiError } from '../errors/api-error.ts';
 import { authFailure, streamFailure } from '../errors/error-table.ts';
 import type { Member } from '../member.ts';
 import type { MemberParts } from '../method.ts';
@@ -162,10 +163,10 @@ export class WatchResponder {
       // A client that does not read responses cannot send more requests.
       while (!this.#stream.hasRoom && !this.#context.signal.aborted) await this.#receiver.wait();
       if (this.#context.signal.aborted) return;
-      this.#parts.clients?.count(this.#context, this.#member.clock.monotonicMs(), 1, null);
+      let refusal: ApiError | null = null;
       switch (requestUnion?.$case) {
         case 'createRequest':
-          await this.#catchUpBeforeRefusal(requestUnion.createRequest);
+          refusal = await this.#catchUpBeforeRefusal(requestUnion.createRequest);
           this.#stream.create(requestUnion.createRequest);
           if (requestUnion.createRequest.progressNotify) this.#tellProgress();
           break;
@@ -178,17 +179,18 @@ export class WatchResponder {
         case undefined:
           break; // Like etcd, ignore an empty request.
       }
+      this.#parts.clients?.count(this.#context, this.#member.clock.monotonicMs(), 1, refusal);
     }
   }
 
   /**
    * Catches up before a watcher is refused, because this member may not have applied the latest permissions yet. Writes
-   * an audit event if the watcher is still forbidden.
+   * an audit event and returns the error if the watcher is still forbidden.
    */
-  async #catchUpBeforeRefusal(request: WatchCreateRequest): Promise<void> {
-    if (this.#stream.mayWatch(request)) return;
+  async #catchUpBeforeRefusal(request: WatchCreateRequest): Promise<ApiError | null> {
+    if (this.#stream.mayWatch(request)) return null;
     await this.#member.linearize(this.#context.call());
-    if (this.#context.signal.aborted || this.#stream.mayWatch(request)) return;
+    if (this.#context.signal.aborted || this.#stream.mayWatch(request)) return null;
     const { author, connection } = this.#context;
     this.#parts.audit?.record({
       user: author?.user ?? null,
@@ -197,6 +199,7 @@ export class WatchResponder {
       request,
       status: 'permission-denied',
     });
+    return new ApiError('permission-denied', 'the watcher is forbidden', 'none');
   }
 
   /** Starts to report progress at intervals, unless it has started already. */

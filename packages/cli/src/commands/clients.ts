@@ -8,7 +8,7 @@ import type { Invocation, RequestOptions } from '../invocation.ts';
 
 const description = `Shows the clients of all members by user and host, the busiest first. Only root may run it. It works without a majority, and names each member that does not answer.
 
-The rates, REFUSED and the closed connections cover about the last minute. WRITTEN/S is the size of the writes that have succeeded, and REFUSED counts the requests that were answered with an error. During a rotation, CERTIFICATE says "old secret" for clients that the step "finish" would cut off.
+The rates, REFUSED and the closed connections cover about the last minute. WRITTEN/S is the size of the requests that have written something, and REFUSED counts the requests that were answered with an error. During a rotation, CERTIFICATE says "old secret" for clients that the step "finish" would cut off.
 
 A second table has the handshakes and logins that have failed in the last 10 minutes.`;
 

@@ -4,6 +4,7 @@ import {
   type Codec,
   type OperationMethod,
   quotasService,
+  reportsService,
   type ResponseHeader,
   type SessionStamp,
   versionsService,
@@ -83,7 +84,7 @@ export function withSharedLimit<Options extends CallOptions>(options: Options, s
 const attemptMinMs = 1_000;
 
 /** During an upgrade, some members of a cluster have these services, or all their methods, and others do not. */
-const newerServices = [authService, browseService, quotasService, versionsService].map(
+const newerServices = [authService, browseService, quotasService, reportsService, versionsService].map(
   ({ serviceName }) => `/${serviceName}/`,
 );
 

@@ -24,6 +24,7 @@ function member() {
 test('a finding that load can cause names the client with the most load, and other findings do not', async () => {
   const { clock, send, texts } = member();
   send('patroni', '10.0.0.5', 15, null, 100);
+  assert.deepEqual(texts({ check: 'slow requests', text: 'slow' }), ['slow requests: slow']);
   send('files', '10.0.0.8', 20_000, null, 10 * 1024 * 1024);
   assert.deepEqual(texts(), []);
   send('files', '10.0.0.8', 500, replicaFailure('overloaded'));

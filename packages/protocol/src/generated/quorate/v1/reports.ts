@@ -171,12 +171,13 @@ export type ClientGroup = {
   /** The connections that have closed after a request. */
   closedConnections: number;
   requestsPerSecond: number;
-  /** The size of the puts, deletions and transactions that have succeeded. */
+  /** The size of the puts, deletions and transactions that have written something. */
   writtenBytesPerSecond: number;
   /** The watchers that exist now. */
   watches: number;
   /** The requests that were answered with an error. */
   refused: number;
+  /** One for each name and issuer. */
   certificates: ClientCertificate[];
 };
 
