@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { noBrowser } from '../system/harness/chromium.ts';
 import { TestCluster } from '../system/harness/test-cluster.ts';
-import { ConsoleBrowser } from './harness/console-browser.ts';
+import { ConsoleBrowser, healthyCluster } from './harness/console-browser.ts';
 import { PathProxy } from './harness/path-proxy.ts';
 
 test('behind a balancer, the console goes on and blames only the member that is lost', {
   skip: noBrowser,
 }, async () => {
-  await using cluster = await TestCluster.start({ secure: false });
+  await using cluster = await TestCluster.start(healthyCluster);
   await using proxy = await PathProxy.open('', ...cluster.members.map(({ endpoint }) => endpoint));
   await using browser = await ConsoleBrowser.open();
   const leader = await cluster.leader();

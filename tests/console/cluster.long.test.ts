@@ -9,7 +9,7 @@ import { freePorts } from '../system/harness/free-ports.ts';
 import { MemberProcess } from '../system/harness/member-process.ts';
 import { TemporaryDirectory } from '../system/harness/temporary-directory.ts';
 import { patientElectionTimeoutMs, TestCluster } from '../system/harness/test-cluster.ts';
-import { ConsoleBrowser } from './harness/console-browser.ts';
+import { ConsoleBrowser, healthyCluster } from './harness/console-browser.ts';
 import { DailyLife } from './harness/daily-life.ts';
 
 const health = (page: Page) => page.getByRole('region', { name: 'Health' });
@@ -17,7 +17,7 @@ const rowOf = (page: Page, name: string) => page.getByRole('row', { name: new Re
 
 describe('the page Cluster', { skip: noBrowser }, () => {
   test('tells when the leader fails, and what one more failure would mean', async () => {
-    await using cluster = await TestCluster.start({ secure: false });
+    await using cluster = await TestCluster.start(healthyCluster);
     await using browser = await ConsoleBrowser.open();
     await using _life = await DailyLife.begin([cluster.connect({ timeoutMs: 1_000 })]);
     const leader = await cluster.leader();
@@ -81,7 +81,7 @@ describe('the page Cluster', { skip: noBrowser }, () => {
   });
 
   test('removes a member, and adds another one with the command that it shows', async () => {
-    await using cluster = await TestCluster.start({ secure: false });
+    await using cluster = await TestCluster.start(healthyCluster);
     await using browser = await ConsoleBrowser.open();
     const page = await browser.visit(cluster.member(0).endpoint);
     await rowOf(page, 'm3').getByRole('button', { name: 'Remove' }).click();
@@ -219,7 +219,7 @@ describe('the page Cluster', { skip: noBrowser }, () => {
   });
 
   test('shows every user how the cluster is, also without a majority, and offers changes only to root', async () => {
-    await using cluster = await TestCluster.start({ secure: false });
+    await using cluster = await TestCluster.start(healthyCluster);
     await using browser = await ConsoleBrowser.open();
     const { client } = cluster;
     for (const user of ['root', 'guest']) await client.users.add(user, { password: user });

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { noBrowser } from '../system/harness/chromium.ts';
 import { TestCluster } from '../system/harness/test-cluster.ts';
-import { ConsoleBrowser } from './harness/console-browser.ts';
+import { ConsoleBrowser, healthyCluster } from './harness/console-browser.ts';
 
 test('the console outlives the leader that has served it', { skip: noBrowser }, async () => {
-  await using cluster = await TestCluster.start({ secure: false });
+  await using cluster = await TestCluster.start(healthyCluster);
   await using browser = await ConsoleBrowser.open();
   const { client } = cluster;
   await client.users.add('root', { password: 'secret' });

@@ -70,3 +70,6 @@ export class ConsoleBrowser implements AsyncDisposable {
     );
   }
 }
+
+/** The options of a cluster that the console must call healthy. On a busy machine, slow requests would be a warning. */
+export const healthyCluster = { secure: false, flags: ['--slow-request-threshold=0'] };
