@@ -94,7 +94,7 @@ const viewWrites: Writes = {
 const otherClientMethods = `
   get ttl range rangePage count getMany watch live liveMap usage versions namespace values compact close
   grantLease createLease renewLease revokeLease leaseStatus leases lock tryLock campaign lead leader observe register schedule
-  members addMember removeMember updateMember promoteMember moveLeader status diagnose release health alarms clearAlarm
+  members addMember removeMember updateMember promoteMember moveLeader status diagnose clients release health alarms clearAlarm
   clusterVersion raiseClusterVersion defragment hashKv revisionTimes snapshot`;
 const otherViewMethods = 'count get getEntry getMany ttl in list watch live liveMap';
 

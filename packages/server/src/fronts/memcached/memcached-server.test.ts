@@ -49,16 +49,15 @@ describe('a client of memcached', () => {
 
   test('a binary request or a TLS handshake is closed at its first byte, and no line in it runs', async () => {
     await client.ask('set motd 0 0 1\r\n1\r\n');
-    for (const [bytes, reason] of [
-      ['\x80', /binary protocol.*sess_binary_protocol/],
-      ['\x80\x01\0\0\r\ndelete motd\r\n', /binary protocol/],
-      ['\x16\x03\x01', /TLS handshake/],
-    ] as const) {
+    for (const bytes of ['\x80', '\x80\x01\0\0\r\ndelete motd\r\n', '\x16\x03\x01']) {
       const foreign = await cache.connect();
       foreign.send(bytes);
       assert.equal(await foreign.until('\n'), '(closed)');
-      assert.match(cache.frontend.logger.lines.pop() ?? '', reason);
     }
+    const [binary, secure] = cache.frontend.connected.failures.list();
+    assert.match(`${binary.times} ${binary.reason}`, /^2 .*binary protocol.*sess_binary_protocol/);
+    assert.match(`${secure.times} ${secure.reason}`, /^1 .*TLS handshake/);
+    assert.equal(cache.frontend.logger.count(binary.reason), 1);
     assert.equal(await client.ask('get motd\r\n'), 'VALUE motd 0 1\r\n1\r\nEND\r\n');
   });
 
