@@ -75,7 +75,9 @@ test('root sees the users of every front and the failed logins, also without a m
   await eventually('all members answer, and the short connection has closed', async () => {
     const { groups, connections, failures } = JSON.parse((await command('root', '--json')).stdout);
     const seen = ['files', 'script', 'cache'].map((name) => {
-      const { member, protocol, userAgent, isClosed } = connections.findLast(({ user }) => user === name);
+      // At a follower, the client opens and closes further connections to look for the leader.
+      const own = connections.filter(({ user }) => user === name);
+      const { member, protocol, userAgent, isClosed } = own.find((each) => !each.isClosed) ?? own[0];
       const { watches, writtenBytesPerSecond } = groups.find(({ user }) => user === name);
       return [member, protocol, userAgent, isClosed, watches, writtenBytesPerSecond > 0];
     });
