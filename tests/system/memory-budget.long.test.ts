@@ -72,7 +72,10 @@ function memcached(commands: string, connections: number): Load {
   return (clients, ports) => times(connections, () => clients.memcached(ports.memcached, bytes));
 }
 
-const setItem = `set item 0 0 ${mib}\r\n${value.toString()}\r\n`;
+/** A refused `set` deletes its item, so the flood of writes must leave alone the item that a later phase reads. */
+function setItem(name: 'item' | 'written'): string {
+  return `set ${name} 0 0 ${mib}\r\n${value.toString()}\r\n`;
+}
 
 /** The requests of a phase are sent at the same time. Each phase asks for several times the budget. */
 const phases: Readonly<Record<string, readonly Load[]>> = {
@@ -80,7 +83,7 @@ const phases: Readonly<Record<string, readonly Load[]>> = {
     grpc(kvService.methods.put.path, put, 'unary', 4),
     operations(OperationMethod.PUT, put, 1, 4),
     json('/v3/kv/put', { key: 'anNvbg==', value: value.toString('base64') }, 100),
-    memcached(setItem, 160),
+    memcached(setItem('written'), 160),
   ],
   'unread values': [
     grpc(kvService.methods.range.path, get, 'unary', 12),
@@ -174,7 +177,7 @@ async function requestLarge(ports: Ports): Promise<void> {
   const sent = [
     clients.grpc(connection, kvService.methods.put.path, grpcMessage(put), 'unary'),
     clients.json(ports.client, '/v3/kv/range', Buffer.from(JSON.stringify(allInJson))),
-    clients.memcached(ports.memcached, Buffer.from(setItem)),
+    clients.memcached(ports.memcached, Buffer.from(setItem('item'))),
   ];
   assert.deepEqual(await Promise.all(sent.map(async (each) => each.outcome())), ['ok', 'ok', 'ok']);
 }
