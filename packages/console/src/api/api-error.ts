@@ -1,4 +1,4 @@
-/** Why a call to the member failed. */
+/** Why a call to the member failed. The message lacks the prefixes that it has on the wire, such as "etcdserver: ". */
 export class ApiError extends Error {
   override readonly name = 'ApiError';
   /** The status, as a number of gRPC. */
@@ -7,7 +7,7 @@ export class ApiError extends Error {
   readonly isOutcomeUnknown: boolean;
 
   constructor(message: string, code: number, isOutcomeUnknown = false) {
-    super(message);
+    super(message.replace(/^((etcdserver|mvcc|quorate): )+/, ''));
     this.code = code;
     this.isOutcomeUnknown = isOutcomeUnknown;
   }
@@ -19,13 +19,13 @@ export class ApiError extends Error {
 
   /** What the user can do about it, or null. */
   get hint(): string | null {
-    return hintsOfMessages.get(this.message.replace('etcdserver: ', '')) ?? hints.get(this.code) ?? null;
+    return hintsOfMessages.get(this.message) ?? hints.get(this.code) ?? null;
   }
 }
 
 /** Whether the member refused a call because the answer would be too large. Overload has the same status. */
 export function isAnswerTooLarge(error: unknown): boolean {
-  return error instanceof ApiError && error.message.includes('quorate: the answer is too large');
+  return error instanceof ApiError && error.message.startsWith('the answer is too large');
 }
 
 /** Whether a member may have executed a request that it answered with this error. The JSON gateway does not say. */
@@ -51,10 +51,7 @@ export const unimplemented = 12;
 export const unavailable = 14;
 
 /** Refusals with other codes than 16. The words are etcd's. */
-const loginMessages: ReadonlySet<string> = new Set([
-  'etcdserver: user name is empty',
-  'etcdserver: revision of auth store is old',
-]);
+const loginMessages: ReadonlySet<string> = new Set(['user name is empty', 'revision of auth store is old']);
 
 /** Refusals whose codes say less. */
 const hintsOfMessages: ReadonlyMap<string, string> = new Map([

@@ -13,7 +13,7 @@ export async function requestToken(api: Api, credentials: Credentials): Promise<
   try {
     return (await api.call(authenticate, credentials)).token;
   } catch (error) {
-    if ((error as Error).message === 'etcdserver: authentication is not enabled') return null;
+    if ((error as Error).message === 'authentication is not enabled') return null;
     throw error;
   }
 }

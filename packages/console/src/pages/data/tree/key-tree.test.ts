@@ -130,6 +130,6 @@ describe('the tree of keys', () => {
     await tree.start();
     const [first] = tree.rows();
     assert(first?.kind === 'failed');
-    assert.equal(first.error.message, 'etcdserver: permission denied');
+    assert.equal(first.error.message, 'permission denied');
   });
 });
