@@ -10,10 +10,13 @@ type CommandBlockProps = {
   readonly command: string;
   /** Default: "The same as a command". */
   readonly title?: string;
+  /** The page checks that nothing has changed since the user looked, and the command does not. */
+  readonly isUnguarded?: boolean;
 };
 
 /** Shows the command that does the same as this part of the page, so that users can repeat it in scripts. */
-export function CommandBlock({ command: script, title = 'The same as a command' }: CommandBlockProps) {
+export function CommandBlock({ command: script, title, isUnguarded = false }: CommandBlockProps) {
+  const likeness = isUnguarded ? 'A similar command, without the check for changes' : 'The same as a command';
   const command = withStoreOption(script, useContext(storeOptionContext));
   const code = useRef<HTMLElement>(null);
   const [isCopied, setCopied] = useState(false);
@@ -25,7 +28,7 @@ export function CommandBlock({ command: script, title = 'The same as a command' 
   };
   return (
     <figure class="command">
-      <figcaption>{title}</figcaption>
+      <figcaption>{title ?? likeness}</figcaption>
       <code ref={code}>{command}</code>
       <Button onClick={() => void copy()}>{isCopied ? 'Copied' : 'Copy'}</Button>
     </figure>

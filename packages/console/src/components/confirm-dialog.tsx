@@ -18,6 +18,7 @@ type ConfirmDialogProps = {
   readonly isReady?: boolean;
   /** The command that does the same. */
   readonly command?: string;
+  readonly isCommandUnguarded?: boolean;
   /** Does it. If this rejects, the dialog shows the error and stays. */
   readonly onConfirm: () => Promise<unknown>;
   /** Called after it was done, and when the user cancels. */
@@ -26,16 +27,8 @@ type ConfirmDialogProps = {
 
 /** Asks before something happens that users may regret. */
 export function ConfirmDialog(props: ConfirmDialogProps) {
-  const {
-    title,
-    consequence,
-    action,
-    isDangerous = false,
-    isReady = true,
-    command,
-    onConfirm,
-    onClose,
-  } = props;
+  const { title, consequence, action, isDangerous = false, isReady = true, onConfirm, onClose } = props;
+  const { command, isCommandUnguarded = false } = props;
   const { isBusy, error, attempt } = useAttempts();
   const confirm = async (): Promise<void> => {
     await onConfirm();
@@ -46,7 +39,7 @@ export function ConfirmDialog(props: ConfirmDialogProps) {
   return (
     <Dialog title={title} onClose={cancel}>
       <div>{consequence}</div>
-      {command !== undefined && <CommandBlock command={command} />}
+      {command !== undefined && <CommandBlock command={command} isUnguarded={isCommandUnguarded} />}
       <Notice
         title={error instanceof ConflictError ? 'This has changed meanwhile' : 'That failed'}
         error={error}

@@ -1,0 +1,31 @@
+import { Button } from './button.tsx';
+
+type EscapeNoteProps = {
+  /** What the user has typed as a key or a prefix. */
+  readonly text: string;
+  /** Gets the text that stands for the literal name. */
+  readonly onChange: (text: string) => void;
+};
+
+const meanings: Readonly<Record<string, string>> = {
+  t: 'a tab',
+  n: 'a line feed',
+  r: 'a carriage return',
+  0: 'a zero byte',
+  '\\': 'one backslash',
+};
+
+/** Says what is read as an escape in a name such as `DOMAIN\tom`, and offers the literal name. */
+export function EscapeNote({ text, onChange }: EscapeNoteProps) {
+  const escapes = [...new Set(text.match(/\\(?:[tnr0\\]|x[0-9a-fA-F]{2})/g))];
+  const readings = escapes.map((each) => `${each} is read as ${meanings[each.slice(1)] ?? 'one byte'}. `);
+  if (!text.includes('\\')) return null;
+  return (
+    <p role="note">
+      <strong>{readings}</strong>
+      {text.replaceAll('\\\\', '').includes('\\') && (
+        <Button onClick={() => onChange(text.replaceAll('\\', '\\\\'))}>Keep the backslashes as typed</Button>
+      )}
+    </p>
+  );
+}
