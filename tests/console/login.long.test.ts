@@ -4,14 +4,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { Page } from 'playwright-core';
-import { type EmbeddedMember, openMember } from 'quorate';
+import { type EmbeddedMember, openMember, QuorateClient } from 'quorate';
 import { noBrowser } from '../system/harness/chromium.ts';
 import { ConsoleBrowser } from './harness/console-browser.ts';
 
 describe('logins, users and roles in the console', { skip: noBrowser }, () => {
   let directory = '';
   let member: EmbeddedMember;
+  let root: QuorateClient;
   let browser: ConsoleBrowser;
+  const host = () => new URL(member.clientUrls[0] ?? '').host;
 
   before(async () => {
     directory = await mkdtemp(join(tmpdir(), 'quorate-console-'));
@@ -27,16 +29,18 @@ describe('logins, users and roles in the console', { skip: noBrowser }, () => {
     for (const name of ['root', 'admin']) await client.users.grantRole(name, 'root');
     await client.users.grantRole('ada', 'team');
     await client.authentication.enable();
+    root = new QuorateClient({ endpoints: [host()], user: { name: 'root', password: 'secret' } });
     browser = await ConsoleBrowser.open();
   });
   after(async () => {
     await browser[Symbol.asyncDispose]();
+    await root.close();
     await member.close();
     await rm(directory, { recursive: true });
   });
 
   async function visit(address: string, user: string): Promise<Page> {
-    const page = await browser.visit(new URL(member.clientUrls[0] ?? '').host, address);
+    const page = await browser.visit(host(), address);
     await logIn(page, user);
     return page;
   }
@@ -88,12 +92,56 @@ describe('logins, users and roles in the console', { skip: noBrowser }, () => {
       ['admin', '#/data'],
     ] as const) {
       await page.route('**/v3/kv/*', async (route) => route.fulfill({ status: 401, json }), { times: 1 });
-      await page.getByText('The login of ada has expired').waitFor();
+      await page.getByText('The login of ada has ended').waitFor();
       await page.reload();
       await logIn(page, user);
       assert.equal(await hash(), expected);
     }
     await page.close();
+  });
+
+  test('after a logout and a reload, Back shows no key in the address', async () => {
+    const page = await visit('#/data?key=other/plan', 'root');
+    await page.getByRole('link', { name: 'Backups' }).click();
+    await page.getByRole('heading', { name: 'Backups', exact: true }).waitFor();
+    await button(page, 'Log out').click();
+    await page.reload();
+    await page.getByRole('dialog', { name: 'Log in to Quorate' }).waitFor();
+    await page.evaluate(
+      `new Promise((resolve) => { addEventListener('hashchange', resolve); history.back(); })`,
+    );
+    assert.equal(await page.evaluate('location.hash'), '#/data');
+    await page.close();
+  });
+
+  test('a user with two prefixes searches both from the top, and gets the form when deleted', async () => {
+    await root.users.add('alice', { password: 'secret' });
+    for (const role of ['team', 'other']) await root.users.grantRole('alice', role);
+    await root.put('hidden/plan', '');
+    const page = await visit('#/data?find=plan', 'alice');
+    await page.getByText('2 found. All 2 keys that you may read were searched').waitFor();
+    assert.deepEqual(await page.locator('.hits a').allTextContents(), ['other/plan', 'team/plan']);
+    await root.users.remove('alice');
+    await page.getByText('The login of alice has ended').waitFor();
+    assert.equal(await page.getByText('Logged in as').count(), 0);
+    await page.close();
+  });
+
+  test('an open form goes when logins are turned off, and the edit below it stays', async () => {
+    const [visitor, page] = [await browser.visit(host()), await visit('#/data?key=team/plan', 'admin')];
+    await button(page, 'Edit').click();
+    await page.getByLabel('Value', { exact: true }).fill('unsaved');
+    await root.users.changePassword('admin', 'secret');
+    const forms = [visitor, page].map((each) => each.getByRole('dialog', { name: 'Log in' }));
+    for (const form of forms) await form.waitFor();
+    await root.authentication.disable();
+    for (const form of forms) await form.waitFor({ state: 'detached' });
+    await visitor.getByRole('link', { name: 'Users and roles' }).waitFor();
+    assert.equal(await page.getByLabel('Value', { exact: true }).inputValue(), 'unsaved');
+    assert.equal(await page.getByText('Logged in as').count(), 0);
+    await root.authentication.enable();
+    for (const form of forms) await form.waitFor();
+    for (const each of [visitor, page]) await each.close();
   });
 
   test('a change that meets an expired token is sent only for the same user', async () => {
@@ -106,7 +154,7 @@ describe('logins, users and roles in the console', { skip: noBrowser }, () => {
       await button(row(page, 'x'), 'Grant a role').click();
       await page.getByRole('dialog').getByRole('combobox').selectOption(role);
       await button(page, 'Grant').click();
-      await page.getByText('The login of admin has expired').waitFor();
+      await page.getByText('The login of admin has ended').waitFor();
       for (let count = 0; count < 3; count += 1) await page.keyboard.press('Escape');
     };
     await expireAtGrant('root');

@@ -3,10 +3,11 @@ import { Connection } from './api/connection.ts';
 import { forgetRights } from './api/rights.ts';
 import { Session } from './api/session.ts';
 import { setViewer } from './navigation/location.ts';
+import { ignoreRepeatedPresses } from './shell/repeated-presses.ts';
 import { Shell } from './shell/shell.tsx';
 import { Theme } from './shell/theme.ts';
 
-const session = new Session(sessionStorage);
+const session = new Session(sessionStorage, localStorage);
 // The page may be served under another path by a proxy, with the API beside it.
 const connection = new Connection(new URL('../', document.baseURI));
 const theme = new Theme(localStorage);
@@ -22,6 +23,8 @@ function start(root: HTMLElement): void {
 
 // "Back" can revive a page whose user has since logged out in this tab.
 addEventListener('pageshow', ({ persisted }) => persisted && location.reload());
+addEventListener('storage', () => session.followOtherTabs());
+ignoreRepeatedPresses();
 const root = document.getElementById('console');
 if (root === null) throw new Error('index.html has no element for the console');
 start(root);

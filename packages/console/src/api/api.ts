@@ -94,6 +94,7 @@ export class Api {
   async #send(method: Method<unknown, unknown>, request: unknown, signal: AbortSignal): Promise<Response> {
     for (;;) {
       if (this.#session.isLoginNeeded && method.isLogin !== true) await this.#session.ready(signal);
+      this.#session.followOtherTabs();
       // From here to the request nothing waits, so the token is never that of another user.
       signal.throwIfAborted();
       const { token } = this.#session;

@@ -5,6 +5,7 @@ import { Api } from './api.ts';
 import { Connection } from './connection.ts';
 import { method } from './method.ts';
 import { Session } from './session.ts';
+import { storeOf } from './testing/login-store.ts';
 
 const origins = ['http://m1', 'http://m2', 'http://m3'];
 
@@ -22,7 +23,7 @@ async function openPage(context: TestContext, home: string) {
     if (!clusters.has(host)) throw new TypeError('Failed to fetch');
     return Response.json({ clusterId: clusters.get(host), name: host, origins });
   });
-  const session = new Session({ getItem: () => null, setItem: () => {}, removeItem: () => {} });
+  const session = new Session(storeOf(), storeOf());
   session.logIn('ada', 'token');
   const connection = new Connection(new URL(`http://${home}/`));
   await connection.check();
@@ -82,7 +83,7 @@ async function openBalanced(context: TestContext, advertised: string[], ...answe
   });
   const connection = new Connection(new URL('http://balancer/'));
   for (let count = 0; count < 3; count += 1) await connection.check();
-  const session = new Session({ getItem: () => null, setItem: () => {}, removeItem: () => {} });
+  const session = new Session(storeOf(), storeOf());
   return { connection, api: new Api(connection, session) };
 }
 

@@ -9,6 +9,7 @@ type Identity = {
   readonly name: string;
   readonly origins: readonly string[];
   readonly host?: Host;
+  readonly hasLogins?: boolean;
 };
 
 /** A member that gets the calls of the page. */
@@ -40,6 +41,7 @@ export class Connection {
   readonly #target;
   readonly #silentSinceMs = signal<number | null>(null);
   readonly #host = signal<Host | null>(null);
+  readonly #hasLogins = signal(true);
   readonly #storeOption = signal<readonly string[]>(unknownStore);
   #leaving = new AbortController();
   /** The first answer counts, because the page's content security policy names the members of that time. */
@@ -62,6 +64,11 @@ export class Connection {
   /** The host of the member that has served the page. Null unless that has a shared directory. */
   get host(): Host | null {
     return this.#host.value;
+  }
+
+  /** False if the member that has last answered has authentication turned off. */
+  get hasLogins(): boolean {
+    return this.#hasLogins.value;
   }
 
   /** The option by which a `quorate` command reaches the store that the page shows. */
@@ -135,6 +142,7 @@ export class Connection {
     const isForeign = identity.clusterId !== this.#first.clusterId;
     if (root === this.#home) this.#isHomeTaken = isForeign;
     if (isForeign) throw new Error(`${root} belongs to another cluster`);
+    this.#hasLogins.value = identity.hasLogins !== false;
     const storeOption = storeOptionOf(root, identity, response.headers.get('quorate-data-dir'));
     if (root !== this.#home) return { name: identity.name, root, storeOption };
     const host = identity.host ?? null;

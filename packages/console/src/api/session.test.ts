@@ -5,6 +5,7 @@ import { Api } from './api.ts';
 import { Connection } from './connection.ts';
 import { method } from './method.ts';
 import { Session } from './session.ts';
+import { storeOf } from './testing/login-store.ts';
 
 const put = method('kv/put');
 
@@ -16,7 +17,7 @@ function openPage(context: TestContext, answer: (token: string | null) => Respon
     tokens.push(token);
     return answer(token);
   });
-  const session = new Session({ getItem: () => null, setItem: () => {}, removeItem: () => {} });
+  const session = new Session(storeOf(), storeOf());
   session.logIn('ada', 'old');
   return { tokens, session, api: new Api(new Connection(new URL('http://m1/')), session) };
 }
@@ -55,6 +56,26 @@ for (const [event, end] of Object.entries({
     assert.deepEqual(tokens, ['old']);
   });
 }
+
+test('a logout ends the logins of that user in tabs that hear nothing of it, and no other login', async (context) => {
+  const fetched = context.mock.method(globalThis, 'fetch', async () => Response.json({}));
+  const [items, sharedItems] = [new Map(), new Map()];
+  const open = (copied = new Map()) => new Session(storeOf(new Map(copied)), storeOf(sharedItems));
+  const first = new Session(storeOf(items), storeOf(sharedItems));
+  first.logIn('ada', 'one');
+  const [duplicate, separate, other, discarded] = [open(items), open(), open(), new Map(items)];
+  separate.logIn('ada', 'two');
+  other.logIn('bob', 'three');
+  const call = async (session: Session) =>
+    new Api(new Connection(new URL('http://m1/')), session).call(put, {});
+  first.logOut();
+  assert.deepEqual([...items.keys(), ...sharedItems.keys()], ['quorate-login bob']);
+  first.logIn('ada', 'four');
+  for (const session of [duplicate, separate]) await assert.rejects(call(session), /the login has ended/);
+  assert.equal(fetched.mock.callCount(), 0);
+  assert.equal(open(discarded).user, null);
+  for (const session of [first, other]) await call(session);
+});
 
 test('after a logout, a stream does not yield what it has already received', async (context) => {
   const { api, session } = openPage(context, () => new Response('{"result":1}\n{"result":2}\n'));

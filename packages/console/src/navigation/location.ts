@@ -10,8 +10,8 @@ export type Location = {
 
 const current = signal(parseHash(globalThis.location?.hash ?? ''));
 let unsavedCount = 0;
-/** The user who is logged in. Null after a logout, and undefined before the first login. */
-let viewer: string | null | undefined;
+/** The user who is logged in, or whose token has expired. */
+let viewer: string | null = null;
 
 globalThis.addEventListener?.('hashchange', ({ oldURL }) => {
   // The event cannot be cancelled. A replaced entry would be missing from the history after "Back".
@@ -24,18 +24,14 @@ globalThis.addEventListener?.('beforeunload', (event) => {
 
 /** Called after each login and logout, so that no user gets the keys, prefixes or searches in another user's address. */
 export function setViewer(user: string | null): void {
-  // After a reload, the address waits for whoever logs in.
-  if (user === null && viewer === undefined) return;
   viewer = user;
   followAddress();
 }
 
 /** The state of a history entry is the user who saw it. Anybody else gets only its page, also by "Back". */
 function followAddress(): void {
-  if (viewer !== undefined) {
-    const isForeign = typeof history.state === 'string' && history.state !== viewer;
-    history.replaceState(viewer, '', isForeign ? addressOf(parseHash(location.hash).page) : null);
-  }
+  const isForeign = typeof history.state === 'string' && history.state !== viewer;
+  history.replaceState(viewer, '', isForeign ? addressOf(parseHash(location.hash).page) : null);
   current.value = parseHash(location.hash);
 }
 

@@ -1,6 +1,8 @@
 import type { Api } from '../api/api.ts';
-import { requestToken } from '../api/login.ts';
+import type { Connection } from '../api/connection.ts';
+import { method } from '../api/method.ts';
 import type { Session } from '../api/session.ts';
+import { passed, usePolled } from '../api/use-polled.ts';
 import { Button } from '../components/button.tsx';
 import { Dialog } from '../components/dialog.tsx';
 import { Name } from '../components/name.tsx';
@@ -9,28 +11,36 @@ import { submitted } from '../components/submitted.ts';
 import { useAttempts } from '../components/use-attempts.ts';
 import { mayLeave } from '../navigation/location.ts';
 
-type LoginDialogProps = { readonly api: Api; readonly session: Session };
+type LoginDialogProps = { readonly api: Api; readonly connection: Connection; readonly session: Session };
+
+const authenticate = method<{ readonly name: string; readonly password: string }, { readonly token: string }>(
+  'auth/authenticate',
+  { onlyReads: true, isLogin: true },
+);
+/** Longer than the interval of the connection's check, which must first learn that authentication was turned on. */
+const lookMs = 2_000;
 
 /** Asks for name and password. It hides the page, which goes on only for the user whose token has expired. */
-export function LoginDialog({ api, session }: LoginDialogProps) {
+export function LoginDialog({ api, connection, session }: LoginDialogProps) {
+  usePolled(async (signal) => {
+    await passed(lookMs, signal);
+    if (!signal.aborted && !connection.hasLogins) session.goOnWithoutLogin();
+  }, 0);
   const { error, attempt } = useAttempts();
   const logIn = async (form: HTMLFormElement): Promise<void> => {
     const { name = '', password = '' } = Object.fromEntries(new FormData(form)) as Record<string, string>;
     await attempt(async () => {
-      const token = await requestToken(api, { name, password });
-      const isSameUser = token !== null && name === api.user;
-      if (!isSameUser && !mayLeave()) return;
-      if (token === null) session.goOnWithoutLogin();
-      else session.logIn(name, token);
+      const { token } = await api.call(authenticate, { name, password });
+      if (name === api.user || mayLeave()) session.logIn(name, token);
     });
   };
   return (
-    <Dialog title="Log in">
+    <Dialog title="Log in to Quorate">
       <form class="login" onSubmit={submitted(logIn)}>
         {api.user !== null && (
           <p>
-            The login of <Name text={api.user} /> has expired. If this user logs in again, the page goes on,
-            and sends any change that waits. Otherwise that change is dropped.
+            The login of <Name text={api.user} /> has ended. If this user logs in again, the page goes on, and
+            sends any change that waits. Otherwise that change is dropped.
           </p>
         )}
         <label>

@@ -29,7 +29,7 @@ export function Shell(props: ShellProps) {
   return (
     <storeOptionContext.Provider value={connection.storeOption}>
       {isLoggedOut ? <ConnectionStatus connection={connection} /> : <Pages {...props} api={api} />}
-      {session.isLoginNeeded && <LoginDialog api={api} session={session} />}
+      {session.isLoginNeeded && <LoginDialog api={api} connection={connection} session={session} />}
     </storeOptionContext.Provider>
   );
 }
@@ -70,7 +70,7 @@ function Pages({ api, connection, session, theme }: ShellProps & { readonly api:
             ))}
         </nav>
         <div class="settings">
-          <UserStatus session={session} />
+          {connection.hasLogins && <UserStatus session={session} />}
           <ColourChoice theme={theme} />
         </div>
       </header>

@@ -27,7 +27,7 @@ const consolePath = '/console/';
 /**
  * Serves the console at `/console/`. Its files are the same for everybody and contain no data, so they need no login:
  * the pages get all data from the JSON gateway. `member.json` identifies this member before a page sends it a token,
- * and lists the members that the page may fail over to.
+ * lists the members that the page may fail over to, and says whether a login is needed.
  */
 export class ConsolePages {
   readonly #member: FrontContext['member'];
@@ -72,6 +72,7 @@ export class ConsolePages {
       clusterId: clusterId.toString(16),
       name,
       origins,
+      hasLogins: this.#member.store.auth.isEnabled,
       host: this.#directoryHost?.describe(),
     };
     return { ...json(200, identity), headers: { 'cache-control': 'no-store' } };
