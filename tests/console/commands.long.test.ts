@@ -49,6 +49,15 @@ test('a copied command reaches the store that the console shows', { skip: noBrow
   await paste(await deletionOn(await browser.visit(endpoint, '#/data?prefix=orders/')), nowhere);
   assert.equal(await server.client.count({ prefix: 'orders/' }), 0);
 
+  await server.client.put('--prefix', 'seen');
+  const ofKey = await browser.visit(endpoint, '#/data?key=--prefix');
+  const stale = await deletionOn(ofKey);
+  await server.client.put('--prefix', 'unseen');
+  assert.match(await paste(stale, nowhere), /a condition is false/);
+  await ofKey.reload();
+  await paste(await deletionOn(ofKey), nowhere);
+  assert.equal(await server.client.get('--prefix'), null);
+
   await assert.rejects(
     async () => {
       for (let count = 0; ; count += 1) await server.client.put(`files/${count}`, 'x'.repeat(100_000));

@@ -4,13 +4,12 @@ import { bytesOfKey, type Key } from '../store/key.ts';
 import { type KeyRange, prefixOf, prefixRange } from '../store/key-range.ts';
 import { hexOfLease } from '../store/leases.ts';
 
-const wordOfTransaction = /^[\w@%+=:,./-]+$/;
+const wordOfTransaction = /^(?!--)[\w@%+=:,./-]+$/;
 /** Longer values come from a file. */
 const shownValueMaxBytes = 300;
 
-/** `quorate get` or `quorate del` for one key. */
-export function keyCommand(verb: 'get' | 'del', key: Key): string {
-  return `quorate ${verb} ${shellArguments([bytesOfKey(key)])}`;
+export function getCommand(key: Key): string {
+  return `quorate get ${shellArguments([bytesOfKey(key)])}`;
 }
 
 /** A command for all keys of a range, with options such as `--keys-only`. */
@@ -25,11 +24,18 @@ export function rangeCommand(verb: string, range: KeyRange, ...options: readonly
 /** `lease`: decimal, or null. `ttlSeconds`: for a new lease. */
 export type PutLease = { readonly lease: string | null } | { readonly ttlSeconds: number };
 
+type KeyCommand = { readonly command: string; readonly isUnguarded: boolean };
+
+/** Deletes a key if nobody has changed it since `modRevision`. */
+export function deleteCommand(key: Key, modRevision: number): KeyCommand {
+  return guarded(bytesOfKey(key), modRevision, `del ${transactionWord(bytesOfKey(key))}`);
+}
+
 /**
- * Puts a key if nobody has changed it since `modRevision`. The text form of transactions has no leases, so a put with one
- * has no such condition.
+ * Puts a key if nobody has changed it since `modRevision`. The text form of transactions has no leases and reads no files,
+ * so a put that needs either has no such condition.
  */
-export function putCommand(key: Key, value: Uint8Array, modRevision: number, lease: PutLease): string {
+export function putCommand(key: Key, value: Uint8Array, modRevision: number, lease: PutLease): KeyCommand {
   const name = bytesOfKey(key);
   const isLong = value.length > shownValueMaxBytes;
   const words = isLong ? [name] : [name, value];
@@ -39,19 +45,15 @@ export function putCommand(key: Key, value: Uint8Array, modRevision: number, lea
       ...('lease' in lease && lease.lease !== null ? [`--lease ${hexOfLease(lease.lease)}`] : []),
       ...(isLong ? ['--file VALUE'] : []),
     ];
-    return `quorate put ${options.join(' ')} ${shellArguments(words)}`;
+    return { command: `quorate put ${options.join(' ')} ${shellArguments(words)}`, isUnguarded: true };
   }
+  return guarded(name, modRevision, `put ${transactionWord(name)} ${transactionWord(value)}`);
+}
+
+function guarded(name: Uint8Array, modRevision: number, operation: string): KeyCommand {
   const written = transactionWord(name);
   const condition = modRevision === 0 ? `missing ${written}` : `mod ${written} = ${modRevision}`;
-  const lines = [
-    "quorate txn <<'END'",
-    'if',
-    condition,
-    'then',
-    `put ${written} ${transactionWord(value)}`,
-    'END',
-  ];
-  return lines.join('\n');
+  return { command: `quorate txn <<'END'\nif\n${condition}\nthen\n${operation}\nEND`, isUnguarded: false };
 }
 
 export function exportCommand(range: KeyRange, file: string): string {

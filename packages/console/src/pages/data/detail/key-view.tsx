@@ -6,7 +6,7 @@ import { CommandBlock } from '../../../components/command-block.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { formatBytes } from '../../../components/units.ts';
 import { useUnsaved } from '../../../components/use-unsaved.ts';
-import { keyCommand } from '../commands/commands.ts';
+import { getCommand } from '../commands/commands.ts';
 import { EditKey } from '../edit/edit-key.tsx';
 import { KeyDialog, type KeyQuestion } from '../edit/key-dialog.tsx';
 import { KeyHistory } from '../history/key-history.tsx';
@@ -166,7 +166,7 @@ function Value({ workspace, name, entry, onDelete, onChange }: ValueProps) {
           </>
         }
       />
-      <CommandBlock command={keyCommand('get', name)} />
+      <CommandBlock command={getCommand(name)} />
     </>
   );
 }

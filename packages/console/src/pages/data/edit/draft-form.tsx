@@ -89,9 +89,11 @@ function EndingField({ draft, onChange }: DraftFormProps) {
       <label>
         The key ends
         <select
+          required
           value={ending}
           onChange={({ currentTarget }) => onChange({ ...draft, ending: currentTarget.value as Ending })}
         >
+          {ending === '' && <option value="">(choose)</option>}
           <option value="never">only when somebody deletes it</option>
           {hasLease && <option value="lease">with the lease that it has</option>}
           <option value="time">after a time</option>

@@ -26,6 +26,8 @@ type EditKeyProps = {
   readonly onCancel: () => void;
   /** More fields. */
   readonly children?: ComponentChildren;
+  /** Shown in the review, below the name of the key. */
+  readonly note?: ComponentChildren;
 };
 
 /** Edits a value. Shows what will change before it is saved, and what others have changed meanwhile. */
@@ -57,6 +59,7 @@ export function EditKey(props: EditKeyProps) {
   };
   if (refusal !== null) {
     const mine = rebased(draft, refusal.theirs);
+    if (mine.ending === '') return <Ended onChoose={() => edit(mine)} onEnd={onEnd} />;
     return (
       <>
         <Conflict api={workspace.api} draft={draft} refusal={refusal} />
@@ -113,15 +116,33 @@ function Form({ draft, error, children, onChange, onCancel, onReview }: FormProp
   );
 }
 
-function Review({ workspace: { api }, name, draft }: EditKeyProps) {
+function Review({ workspace: { api }, name, draft, note }: EditKeyProps) {
   const { base } = draft;
   const value = valueOf(draft);
   return (
     <>
       <DetailHeading>{base === null ? `Create ${shownKey(name)}?` : 'Save this change?'}</DetailHeading>
+      {note}
       <KeyChange api={api} label="Your change" before={base} value={value} end={endOf(draft)} />
       <p class="muted">It is only saved if nobody changes the key before.</p>
-      <CommandBlock command={putCommand(name, value, base?.modRevision ?? 0, leaseOf(draft))} />
+      <CommandBlock {...putCommand(name, value, base?.modRevision ?? 0, leaseOf(draft))} />
+    </>
+  );
+}
+
+function Ended({ onChoose, onEnd }: { readonly onChoose: () => void; readonly onEnd: () => void }) {
+  return (
+    <>
+      <div role="alert">
+        <DetailHeading>This key has ended</DetailHeading>
+      </div>
+      <p>
+        It has expired, or somebody has deleted it. To create it again with your value, choose a TTL or none.
+      </p>
+      <div class="actions">
+        <Button onClick={onChoose}>Go on editing</Button>
+        <Button onClick={onEnd}>Discard my edit</Button>
+      </div>
     </>
   );
 }

@@ -3,7 +3,7 @@ import type { Api } from '../../../api/api.ts';
 import { usePolled } from '../../../api/use-polled.ts';
 import { ConfirmDialog } from '../../../components/confirm-dialog.tsx';
 import { ConflictError, Notice } from '../../../components/notice.tsx';
-import { keyCommand, putCommand } from '../commands/commands.ts';
+import { deleteCommand, putCommand } from '../commands/commands.ts';
 import { shownKey } from '../store/key.ts';
 import { KeyStore } from '../store/key-store.ts';
 import { type KeyWrite, KeyWriter, type Refusal } from '../store/key-writer.ts';
@@ -39,6 +39,9 @@ export function KeyDialog({ api, question, onChange, onClose }: KeyDialogProps) 
     intervalMs,
     [seen],
   );
+  const { modRevision = 0, lease = null } = seen ?? {};
+  const { command, isUnguarded } =
+    value === null ? deleteCommand(key, modRevision) : putCommand(key, value, modRevision, { lease });
   const warning = checked?.warning ?? null;
   /** Even a forced restore stops at an owner that the user has not seen. */
   const hasNewOwner = async (): Promise<boolean> => {
@@ -84,11 +87,8 @@ export function KeyDialog({ api, question, onChange, onClose }: KeyDialogProps) 
       action={action}
       isDangerous={value === null || warning !== null}
       isReady={value === null || checked?.seen === seen}
-      command={
-        value === null
-          ? keyCommand('del', key)
-          : putCommand(key, value, seen?.modRevision ?? 0, { lease: seen?.lease ?? null })
-      }
+      command={command}
+      isCommandUnguarded={isUnguarded}
       onConfirm={confirm}
       onClose={onClose}
     />

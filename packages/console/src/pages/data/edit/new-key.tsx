@@ -1,4 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
+import { EscapeNote } from '../../../components/escape-note.tsx';
 import { useUnsaved } from '../../../components/use-unsaved.ts';
 import { DetailHeading } from '../workspace/key-heading.tsx';
 import { type Key, parseKey, shownKey } from '../store/key.ts';
@@ -18,6 +19,14 @@ export function NewKey({ workspace, prefix }: { readonly workspace: Workspace; r
   useEffect(() => {
     if (next !== null) goTo(next);
   }, [next]);
+  const rename = (changed: string): void => {
+    setText(changed);
+    // After a conflict, the draft is a change of the key with the earlier name.
+    setDraft(rebased(draft, null));
+  };
+  // The user has not typed the escapes of the folder.
+  const start = text.startsWith(shownKey(prefix)) ? shownKey(prefix) : '';
+  const note = <EscapeNote text={text.slice(start.length)} onChange={(rest) => rename(start + rest)} />;
   return (
     <>
       <DetailHeading>New key</DetailHeading>
@@ -25,6 +34,7 @@ export function NewKey({ workspace, prefix }: { readonly workspace: Workspace; r
         workspace={workspace}
         name={key}
         draft={draft}
+        note={note}
         onChange={setDraft}
         onCancel={() => setNext({ kind: 'prefix', prefix, isOpened: false })}
         onEnd={() => {
@@ -40,15 +50,12 @@ export function NewKey({ workspace, prefix }: { readonly workspace: Workspace; r
             spellcheck={false}
             autocomplete="off"
             value={text}
-            onInput={({ currentTarget }) => {
-              setText(currentTarget.value);
-              // After a conflict, the draft is a change of the key with the earlier name.
-              setDraft(rebased(draft, null));
-              currentTarget.setCustomValidity(parsed(currentTarget.value).fault);
-            }}
+            ref={(input) => input?.setCustomValidity(fault)}
+            onInput={({ currentTarget }) => rename(currentTarget.value)}
           />
           {fault !== '' && <span class="fault">{fault}</span>}
         </label>
+        {note}
       </EditKey>
     </>
   );

@@ -4,7 +4,6 @@ import { isEqual } from '../value/value-format.ts';
 import type { Key } from './key.ts';
 import { singleKey } from './key-range.ts';
 import { type Entry, KeyStore } from './key-store.ts';
-import { grantLease, revokeLease } from './leases.ts';
 import { type Change, commit, sameLease } from './transaction.ts';
 
 /** How a key is to end: not by itself, with the lease that it has, or after so many seconds. */
@@ -29,7 +28,7 @@ const unansweredMax = 10;
 /** Makes one change of a user, in as many attempts as it takes. It recognizes what an attempt without an answer wrote. */
 export class KeyWriter {
   readonly #api: Api;
-  #unanswered: readonly (KeyWrite & Pick<Entry, 'lease'>)[] = [];
+  #unanswered: readonly KeyWrite[] = [];
 
   constructor(api: Api) {
     this.#api = api;
@@ -40,9 +39,7 @@ export class KeyWriter {
     if (await this.#send(write)) return null;
     const theirs = await new KeyStore(this.#api).read(write.key);
     const attempts = this.#unanswered.filter(({ key }) => key === write.key);
-    const own = attempts.find(
-      ({ value, lease }) => isSame(value, theirs?.value ?? null) && lease === (theirs?.lease ?? null),
-    );
+    const own = attempts.find((attempt) => isResultOf(attempt, theirs));
     if (own === undefined) return { theirs, isUnsure: attempts.length > 0 };
     if (isSame(own.value, write.value) && own.end === write.end) return null;
     // The user has edited more since that attempt.
@@ -51,33 +48,36 @@ export class KeyWriter {
   }
 
   async #send(write: KeyWrite): Promise<boolean> {
-    const { key, seen, value, end, isForced } = write;
-    const api = this.#api;
-    const granted = typeof end === 'number' ? await grantLease(api, end) : null;
-    const keepsLease = value !== null && end === 'lease';
-    const change = (exists: boolean): Change =>
-      value === null
-        ? { kind: 'delete', range: singleKey(key) }
-        : { kind: 'put', key, value, lease: keepsLease && exists ? sameLease : granted };
+    const { key, seen, end, isForced } = write;
     const changeAt = async (modRevision: number) =>
-      commit(api, [{ kind: 'unchanged', key, modRevision }], [change(modRevision > 0)]);
+      commit(this.#api, [{ kind: 'unchanged', key, modRevision }], [changeOf(write, modRevision > 0)]);
     try {
-      // Only a key that exists can keep its lease, so a forced write tries both cases.
-      const revision = isForced
-        ? ((await changeAt(0)) ?? (await commit(api, [], [change(true)])))
-        : await changeAt(seen?.modRevision ?? 0);
-      if (revision !== null) return true;
+      if (!isForced) return (await changeAt(seen?.modRevision ?? 0)) !== null;
+      if ((await commit(this.#api, [{ kind: 'exists', key }], [changeOf(write, true)])) !== null) return true;
+      // A missing key has no lease to keep, and would come back as a permanent one.
+      return (end !== 'lease' || (seen?.lease ?? null) === null) && (await changeAt(0)) !== null;
     } catch (error) {
       if (error instanceof ApiError && error.isOutcomeUnknown) {
-        const lease = keepsLease ? (seen?.lease ?? null) : granted;
-        this.#unanswered = [...this.#unanswered, { ...write, lease }].slice(-unansweredMax);
+        this.#unanswered = [...this.#unanswered, write].slice(-unansweredMax);
       }
-      // The key may have the lease, whose end would delete it.
       throw error;
     }
-    if (granted !== null) await revokeLease(api, granted);
-    return false;
   }
+}
+
+/** A TTL is granted by the transaction itself, so a refused write leaves no lease behind. */
+function changeOf({ key, value, end }: KeyWrite, exists: boolean): Change {
+  if (value === null) return { kind: 'delete', range: singleKey(key) };
+  if (typeof end === 'number') return { kind: 'put-with-ttl', key, value, ttlSeconds: end };
+  return { kind: 'put', key, value, lease: end === 'lease' && exists ? sameLease : null };
+}
+
+function isResultOf({ seen, value, end }: KeyWrite, entry: Entry | null): boolean {
+  const [before, after] = [seen?.lease ?? null, entry?.lease ?? null];
+  if (!isSame(value, entry?.value ?? null)) return false;
+  return typeof end === 'number'
+    ? after !== null && after !== before
+    : after === (end === 'lease' ? before : null);
 }
 
 function isSame(one: Uint8Array | null, other: Uint8Array | null): boolean {

@@ -8,6 +8,7 @@ import { type KeyRange, type WireRange, wireRange } from './key-range.ts';
 export type Condition =
   /** The latest change of the key was at this revision. 0: the key does not exist. */
   | { readonly kind: 'unchanged'; readonly key: Key; readonly modRevision: number }
+  | { readonly kind: 'exists'; readonly key: Key }
   /** No key of the range was changed or created after this revision. */
   | { readonly kind: 'quiet'; readonly range: KeyRange; readonly since: number };
 
@@ -34,7 +35,7 @@ type Compare = {
   readonly key: string;
   readonly range_end?: string;
   readonly target: 'MOD';
-  readonly result: 'EQUAL' | 'LESS';
+  readonly result: 'EQUAL' | 'LESS' | 'GREATER';
   readonly mod_revision: number;
 };
 type Operation =
@@ -69,6 +70,8 @@ export async function commit(
 
 function compareOf(condition: Condition): Compare {
   const target = 'MOD';
+  if (condition.kind === 'exists')
+    return { key: btoa(condition.key), target, result: 'GREATER', mod_revision: 0 };
   if (condition.kind === 'unchanged') {
     return { key: btoa(condition.key), target, result: 'EQUAL', mod_revision: condition.modRevision };
   }

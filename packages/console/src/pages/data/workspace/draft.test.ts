@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { Entry } from '../store/key-store.ts';
-import { draftOf, formsOf, inForm, isEdited, rebased, valueOf } from './draft.ts';
+import { draftOf, endOf, formsOf, inForm, isEdited, rebased, valueOf } from './draft.ts';
 
 const entry = (value: Uint8Array): Entry => ({
   key: 'k',
@@ -73,7 +73,8 @@ describe('a draft', () => {
     const plain = textEntry('a');
     const leased = { ...plain, lease: '7' };
     assert.equal(rebased(draftOf(plain), leased).ending, 'lease');
-    assert.equal(rebased(draftOf(leased), null).ending, 'never');
+    assert.throws(() => endOf(rebased(draftOf(leased), null)), /choose when the key ends/);
+    assert.equal(rebased(draftOf(plain), null).ending, 'never');
     assert.equal(rebased({ ...draftOf(leased), ending: 'never' }, leased).ending, 'never');
     assert.equal(rebased({ ...draftOf(plain), ending: 'time' }, leased).ending, 'time');
   });

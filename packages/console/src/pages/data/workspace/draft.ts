@@ -3,8 +3,8 @@ import type { WantedEnd } from '../store/key-writer.ts';
 import { hexLines, parseHex } from '../value/hex.ts';
 import { isEqual, textOf } from '../value/value-format.ts';
 
-/** How the key is to end: not by itself, with the lease that it has, or after a time. */
-export type Ending = 'never' | 'lease' | 'time';
+/** How the key is to end: not by itself, with the lease that it has, or after a time. Empty: the user has to choose. */
+export type Ending = 'never' | 'lease' | 'time' | '';
 
 /** A value that is being edited. */
 export type Draft = {
@@ -97,13 +97,18 @@ export function isEdited(draft: Draft): boolean {
   }
 }
 
-/** The draft as a change of another entry. Unless the user has chosen how the key ends, it ends as that one does. */
+/**
+ * The draft as a change of another entry. Unless the user has chosen how the key ends, it ends as that one does. If the
+ * key was to keep its lease and no longer exists, the user has to choose.
+ */
 export function rebased(draft: Draft, base: Entry | null): Draft {
+  if (base === null && draft.ending === 'lease') return { ...draft, base, ending: '' };
   const follows = draft.base !== null && draft.ending === endingOf(draft.base);
   return { ...draft, base, ending: follows || draft.ending === 'lease' ? endingOf(base) : draft.ending };
 }
 
 export function endOf({ ending, ttlSeconds }: Draft): WantedEnd {
+  if (ending === '') throw new Error('choose when the key ends');
   return ending === 'time' ? ttlSeconds : ending;
 }
 
