@@ -104,6 +104,51 @@ describe('changes on the data page, in a narrow window', { skip: noBrowser }, ()
     assert.deepEqual(questions, ['confirm', 'confirm']);
   });
 
+  test('a forced save does not bring back a key with a TTL as a permanent one', async () => {
+    const { client } = cluster;
+    await client.put('short', 'first', { ttlSeconds: 3_600 });
+    await visit('key=short');
+    await press('Edit');
+    await type('mine');
+    await client.put('short', 'theirs', { ttlSeconds: 3_600 });
+    await press('Review the change');
+    await press('Save');
+    await force();
+    await client.delete('short');
+    await press('Save mine instead');
+    await see('This key has ended');
+    await browser.capture(page, 'data-key-ended');
+    await press('Discard my edit');
+    await see('There is no such key now');
+    assert.equal(await valueOf('short'), undefined);
+  });
+
+  test('an Enter key that is held down does not confirm a dialog', async () => {
+    await cluster.client.put('held', 'kept');
+    await visit('key=held');
+    await button('Delete').focus();
+    await page.keyboard.down('Enter');
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).focus();
+    await page.keyboard.down('Enter');
+    await page.keyboard.up('Enter');
+    assert(await button('Cancel').isEnabled());
+    assert.equal(await valueOf('held'), 'kept');
+  });
+
+  test('Refresh counts a large folder again, and names show a space at their end', async () => {
+    const { client } = cluster;
+    await Promise.all(Array.from({ length: 10_001 }, async (_, n) => client.put(`big/${n}`, '')));
+    await visit('prefix=big/');
+    await page.setViewportSize({ width: 1280, height: 800 });
+    await see('10,001 keys');
+    await client.put('big/0 ', '');
+    await press('Refresh');
+    await see('10,002 keys');
+    await page.getByRole('treeitem', { name: String.raw`0\x20`, exact: true }).click();
+    await page.getByRole('heading', { name: String.raw`big/0\x20` }).waitFor();
+    await button('Edit').waitFor();
+  });
+
   test('Delete and Restore are guarded by what was shown, stay, and can go on', async () => {
     const { client } = cluster;
     await client.put('hot', 'first');

@@ -8,7 +8,6 @@ import { DeletedKeys } from './history/deleted-keys.tsx';
 import { SearchForm } from './search/search-form.tsx';
 import { SearchView } from './search/search-view.tsx';
 import { type Key, parseKey, shownKey } from './store/key.ts';
-import { prefixOf } from './store/key-range.ts';
 import { foldersAround } from './tree/folders.ts';
 import { TreeView } from './tree/tree-view.tsx';
 import { addressOfView, goTo, type View, viewOf } from './workspace/data-address.ts';
@@ -33,13 +32,10 @@ export function DataPage({ api, query }: PageProps) {
     if (!isDetailOpen && isFocusLost() && row instanceof HTMLElement) row.focus();
   }, [isDetailOpen]);
   const folder = 'key' in view ? (foldersAround(view.key, separator()).at(-1) ?? '') : view.prefix;
-  const { roots } = workspace.tree;
-  // What can be searched if the user may only read one prefix.
-  const top = (roots.length === 1 && roots[0] !== undefined && prefixOf(roots[0])) || '';
   return (
     <div class={`data ${isDetailOpen ? 'detail-open' : ''}`}>
       <section ref={browser} class="browser" aria-label="Browse">
-        <SearchForm view={view} folder={'key' in view ? top : folder || top} />
+        <SearchForm view={view} folder={'key' in view ? '' : folder} />
         <div class="browsed">
           <a href={addressOfView({ kind: 'prefix', prefix: '', isOpened: true })}>All keys</a>
           {folder !== '' && (
@@ -78,7 +74,7 @@ function Detail({ workspace, view }: { readonly workspace: Workspace; readonly v
     case 'new':
       return <NewKey workspace={workspace} prefix={view.prefix} />;
     case 'deleted':
-      return <DeletedKeys workspace={workspace} prefix={view.prefix} />;
+      return <DeletedKeys key={workspace.tree.refreshes} workspace={workspace} prefix={view.prefix} />;
     case 'search':
       return <SearchView workspace={workspace} options={view} />;
   }

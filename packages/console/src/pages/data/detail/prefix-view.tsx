@@ -24,7 +24,7 @@ type PrefixViewProps = { readonly workspace: Workspace; readonly prefix: Key };
 type Action = 'export' | 'import' | 'copy' | 'delete';
 
 const intervalMs = 5_000;
-/** Counting takes as long as there are keys, so more than these are counted only once. */
+/** Counting takes as long as there are keys, so more than these are counted again only at a refresh. */
 const recountedMax = 10_000;
 const shownMax = 20;
 const previewBytes = 120;
@@ -34,11 +34,12 @@ export function PrefixView({ workspace, prefix }: PrefixViewProps) {
   const range = prefixRange(prefix);
   const [action, setAction] = useState<Action | null>(null);
   const [message, setMessage] = useState<string | null>(null);
-  const inputs = [workspace, prefix, action];
+  /** The keys are read and counted anew when a dialog closes, and at a refresh. */
+  const round = `${action === null} ${workspace.tree.refreshes}`;
   const { value: listing, error } = usePolled(
     (signal) => workspace.store.list(range, { prefix, separator: '', limit: shownMax, previewBytes }, signal),
     intervalMs,
-    inputs,
+    [workspace, prefix, round],
   );
   const isRefused = error instanceof ApiError && error.code === permissionDenied && prefix === '';
   const props = { workspace, prefix, onClose: () => setAction(null), onDone: setMessage };
@@ -57,7 +58,7 @@ export function PrefixView({ workspace, prefix }: PrefixViewProps) {
         ) : listing.next === null ? (
           counted(listing.items.length, 'key')
         ) : (
-          <Total key={action === null} workspace={workspace} range={range} shown={listing.items.length} />
+          <Total key={round} workspace={workspace} range={range} shown={listing.items.length} />
         )}
       </p>
       <p class="outcome" role="status" hidden={message === null}>

@@ -1,10 +1,12 @@
 import { useEffect, useMemo } from 'preact/hooks';
+import { may } from '../../../api/rights.ts';
 import { Button } from '../../../components/button.tsx';
 import { Choice } from '../../../components/choice.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { formatCount } from '../../../components/units.ts';
 import { DetailHeading } from '../workspace/key-heading.tsx';
 import { shownKey } from '../store/key.ts';
+import { prefixRange } from '../store/key-range.ts';
 import type { KeySearch, SearchOptions } from '../store/key-search.ts';
 import { addressOfView, goTo } from '../workspace/data-address.ts';
 import type { Workspace } from '../workspace/workspace.ts';
@@ -65,13 +67,14 @@ export function SearchView({ workspace, options }: SearchViewProps) {
 
 function Progress({ search }: { readonly search: KeySearch }) {
   const { searched, total, revision, status, hits } = search.state;
+  const scope = may.read(prefixRange(search.options.prefix)) ? '' : ' that you may read';
   const found = `${formatCount(hits.length)} found`;
   const amount = `${formatCount(searched)} of ${formatCount(total)} keys`;
   return (
     <div class="progress">
       <span role="status">
         {status === 'done'
-          ? `${found}. All ${formatCount(total)} keys were searched as they were at revision ${revision}.`
+          ? `${found}. All ${formatCount(total)} keys${scope} were searched as they were at revision ${revision}.`
           : `${found}. ${amount} searched${status === 'running' ? '…' : '.'}`}
       </span>
       {status === 'running' && (

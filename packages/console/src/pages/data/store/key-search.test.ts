@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type Key, keyOfText } from './key.ts';
-import { includes } from './key-range.ts';
+import { allKeys, includes, prefixRange } from './key-range.ts';
 import { Needle } from './key-search-needle.ts';
 import type { KeyStore } from './key-store.ts';
 import { KeySearch, type SearchOptions } from './key-search.ts';
@@ -35,8 +35,12 @@ class Streamed implements Pick<KeyStore, 'count' | 'stream'> {
   };
 }
 
-function search(store: Streamed, options: Partial<SearchOptions> & { readonly text: string }): KeySearch {
-  return new KeySearch(store, { prefix: '', inValues: false, ...options });
+function search(
+  store: Streamed,
+  options: Partial<SearchOptions> & { readonly text: string },
+  readable = [allKeys],
+): KeySearch {
+  return new KeySearch(store, { prefix: '', inValues: false, ...options }, async () => readable);
 }
 
 describe('a search', () => {
@@ -59,7 +63,20 @@ describe('a search', () => {
     assert.deepEqual(await found(search(store, { text: 'ada', inValues: true })), ['weekly, for Ada']);
     assert.deepEqual(await found(search(store, { text: 'ada' })), []);
     assert.deepEqual(await found(search(store, { text: 'Übers' })), [keyOfText('Übersicht')]);
-    assert.deepEqual(await found(search(store, { text: 's', prefix: 'jobs/' })), ['jobs/scan']);
+    assert.deepEqual(await found(search(store, { text: 's', prefix: 'jobs/' })), [
+      'jobs/scan',
+      'jobs/report',
+    ]);
+  });
+
+  test('finds a text that begins in the name of the folder', async () => {
+    assert.deepEqual(await found(search(store, { text: 's/re', prefix: 'jobs/' })), ['jobs/report']);
+  });
+
+  test('reads only the ranges that the user may read', async () => {
+    const searched = search(store, { text: 'jobs' }, [prefixRange('jobs/s'), prefixRange('old/')]);
+    assert.deepEqual(await found(searched), ['jobs/scan', 'old/jobs']);
+    assert.deepEqual([searched.state.searched, searched.state.total], [2, 2]);
   });
 
   test('finds a name with its prefix in any case', async () => {

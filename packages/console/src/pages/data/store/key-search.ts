@@ -1,6 +1,7 @@
 import { signal } from '@preact/signals';
+import { overlaps } from '../../../api/permissions.ts';
 import { type Key, typedKey } from './key.ts';
-import { prefixRange } from './key-range.ts';
+import { intersection, type KeyRange, prefixRange } from './key-range.ts';
 import { type Excerpt, Needle } from './key-search-needle.ts';
 import type { KeyStore, RawEntry } from './key-store.ts';
 
@@ -52,18 +53,23 @@ export class KeySearch {
   readonly #store: Pick<KeyStore, 'count' | 'stream'>;
   readonly #needle: Needle;
   readonly #state = signal(nothingYet);
-  /** How much of a name is skipped. A text that is only a part of the prefix would be found in every key. */
-  readonly #skipped: number;
+  readonly #readable: () => Promise<readonly KeyRange[]>;
+  #ranges: readonly KeyRange[] = [];
   #round: number | null = null;
   /** Where the search goes on. */
   #next: Key;
   #running: AbortController | null = null;
 
-  constructor(store: Pick<KeyStore, 'count' | 'stream'>, options: SearchOptions) {
+  /** `readable` returns the ranges that the user may read, in order. Only these are searched. */
+  constructor(
+    store: Pick<KeyStore, 'count' | 'stream'>,
+    options: SearchOptions,
+    readable: () => Promise<readonly KeyRange[]>,
+  ) {
+    this.#readable = readable;
     this.#store = store;
     this.options = options;
     this.#needle = new Needle(options.text);
-    this.#skipped = typedKey(options.text).length < options.prefix.length ? options.prefix.length : 0;
     this.#next = options.prefix;
   }
 
@@ -111,16 +117,25 @@ export class KeySearch {
   /** Finds keys that begin with the text, whether or not it begins with the prefix. */
   async #begin(signal: AbortSignal): Promise<void> {
     const { prefix, text } = this.options;
-    const { count, revision } = await this.#store.count(prefixRange(prefix), signal);
+    const whole = prefixRange(prefix);
+    const readable = partsIn(await this.#readable(), whole);
+    // If the user may read none of the keys, the member says so.
+    this.#ranges = readable.length > 0 ? readable : [whole];
+    let [total, revision] = [0, 0];
+    for (const range of this.#ranges) {
+      const counted = await this.#store.count(range, signal, revision);
+      total += counted.count;
+      revision ||= counted.revision;
+    }
     const typed = typedKey(text);
     const start = typed.startsWith(prefix) ? typed : prefix + typed;
     const hits: Hit[] = [];
-    for await (const part of this.#store.stream(prefixRange(start), { revision, keysOnly: true }, signal)) {
+    for await (const part of this.#stream(prefixRange(start), revision, true, signal)) {
       hits.push(...part.map(({ key }) => ({ key: atob(key), excerpt: null })));
       if (hits.length >= firstHitsMax) break;
     }
     signal.throwIfAborted();
-    this.#change({ total: count, revision, hits: hits.slice(0, firstHitsMax) });
+    this.#change({ total, revision, hits: hits.slice(0, firstHitsMax) });
   }
 
   /** Returns whether everything was searched. */
@@ -132,7 +147,7 @@ export class KeySearch {
     const found: Hit[] = [];
     const hitsMax = this.state.hits.length + hitsInRun;
     let { searched } = this.state;
-    for await (const part of this.#store.stream(range, { revision, keysOnly: !inValues }, signal)) {
+    for await (const part of this.#stream(range, revision, !inValues, signal)) {
       signal.throwIfAborted();
       for (const entry of part) {
         const hit = this.#hitOf(entry);
@@ -147,9 +162,14 @@ export class KeySearch {
     return true;
   }
 
+  async *#stream(range: KeyRange, revision: number, keysOnly: boolean, signal: AbortSignal) {
+    for (const part of partsIn(this.#ranges, range))
+      yield* this.#store.stream(part, { revision, keysOnly }, signal);
+  }
+
   #hitOf({ key, value }: RawEntry): Hit | null {
     const name = atob(key);
-    if (this.#needle.find(name.slice(this.#skipped)) !== null) return { key: name, excerpt: null };
+    if (this.#needle.find(name) !== null) return { key: name, excerpt: null };
     const excerpt = value === undefined ? null : this.#needle.find(atob(value));
     return excerpt === null ? null : { key: name, excerpt };
   }
@@ -157,4 +177,8 @@ export class KeySearch {
   #change(changed: Partial<SearchState>): void {
     this.#state.value = { ...this.#state.value, ...changed };
   }
+}
+
+function partsIn(ranges: readonly KeyRange[], wanted: KeyRange): readonly KeyRange[] {
+  return ranges.filter((range) => overlaps([range], wanted)).map((range) => intersection(range, wanted));
 }

@@ -143,9 +143,13 @@ export class KeyStore {
     return kvs.map(({ key }) => atob(key));
   }
 
-  /** The number of keys, and the revision for which it holds. */
-  async count(keys: KeyRange, signal?: AbortSignal): Promise<{ count: number; revision: number }> {
-    const request = { ...wireRange(keys), count_only: true };
+  /** The number of keys, now or at a revision, and the store's present revision. */
+  async count(
+    keys: KeyRange,
+    signal?: AbortSignal,
+    revision = 0,
+  ): Promise<{ count: number; revision: number }> {
+    const request = { ...wireRange(keys), count_only: true, revision };
     const { count, header } = await this.#api.call(range, request, signal);
     return { count: numberOf(count), revision: numberOf(header?.revision) };
   }

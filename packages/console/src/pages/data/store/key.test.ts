@@ -5,11 +5,20 @@ import { intersection, prefixOf, prefixRange, union, wireRange } from './key-ran
 
 test('every key can be shown, and read back', () => {
   const all = keyOfBytes(Uint8Array.from({ length: 256 }, (_, byte) => byte));
-  for (const key of [all, keyOfText('Zürich/Ω'), 'a\\x00', 'line\nend', '', 'a\u00ff'.repeat(9000)]) {
+  for (const key of [
+    all,
+    keyOfText('Zürich/Ω'),
+    'a\\x00',
+    'line\nend',
+    ' a  b ',
+    '',
+    'a\u00ff'.repeat(9000),
+  ]) {
     assert.equal(parseKey(shownKey(key)), key);
     assert.equal(keyOfBytes(bytesOfKey(key)), key);
   }
   assert.equal(shownKey('jobs/\0\xff'), 'jobs/\\x00\\xff');
+  assert.equal(shownKey('app/my text '), 'app/my text\\x20');
   assert.equal(parseKey('caf\u00e9'), keyOfText('caf\u00e9'));
   assert.throws(() => parseKey('C:\\dir'), /\\d is not an escape/);
   assert.throws(() => parseKey('end\\'), /is not an escape/);

@@ -1,4 +1,4 @@
-import { printable } from '@quorate/text/printable';
+import { shownName } from '../../../components/shown-name.ts';
 
 /**
  * A key as a string with one character for each byte. Such strings sort like the bytes, and `btoa` makes base64 of them.
@@ -26,9 +26,9 @@ export function keyOfText(text: string): Key {
   return keyOfBytes(encoder.encode(text));
 }
 
-/** A key as text, with `\n`, `\t`, `\\` and `\xNN` for what is not printable, as the command prints it. */
+/** A key as text, with `\n`, `\t`, `\\` and `\xNN` for what is not printable, and for a space that would be hidden. */
 export function shownKey(key: Key): string {
-  return printable(bytesOfKey(key));
+  return shownName(bytesOfKey(key));
 }
 
 const escape = /\\(?:x([0-9a-f]{2})|([\s\S]?))/gi;

@@ -80,6 +80,36 @@ describe('the tree of keys', () => {
     assert.deepEqual([lines(tree).length, lines(tree).at(-1)], [451, ' 1449']);
   });
 
+  test('shows a selected key or folder beyond "Show more" only while it exists', async () => {
+    const others = Array.from({ length: 250 }, (_, number) => `n${1000 + number}`);
+    const store = new ListedKeys([...others, 'z/1', 'z/2']);
+    const tree = treeOf(store);
+    await tree.show('z/1');
+    assert.deepEqual(lines(tree).slice(-4), ['more', 'z/', ' 1', ' 2']);
+    store.keys = [...others, 'z/2'];
+    await tree.refresh();
+    assert.deepEqual(lines(tree).slice(-3), ['more', 'z/', ' 2']);
+    store.keys = others;
+    await tree.refresh();
+    assert.equal(lines(tree).at(-1), 'more');
+    await tree.show('z/');
+    assert.equal(lines(tree).at(-1), 'more');
+  });
+
+  test('a refresh replaces a read that is still on its way', async () => {
+    const store = new ListedKeys(['a', 'b']);
+    const tree = treeOf(store);
+    const { list } = store;
+    const late = Promise.withResolvers<void>();
+    store.list = async (...given) => (await Promise.all([list(...given), late.promise]))[0];
+    const started = tree.start();
+    Object.assign(store, { list, keys: ['b'] });
+    await tree.refresh();
+    late.resolve();
+    await started;
+    assert.deepEqual(lines(tree), ['b']);
+  });
+
   test('shows changes after a refresh, with as many entries as before', async () => {
     const store = new ListedKeys(['a/1', 'a/2']);
     const tree = treeOf(store);

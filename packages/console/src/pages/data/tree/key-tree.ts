@@ -1,7 +1,15 @@
 import { signal } from '@preact/signals';
 import { ApiError, permissionDenied } from '../../../api/api-error.ts';
 import { type Key, shownKey } from '../store/key.ts';
-import { allKeys, includes, intersection, type KeyRange, prefixOf, prefixRange } from '../store/key-range.ts';
+import {
+  allKeys,
+  includes,
+  intersection,
+  type KeyRange,
+  prefixOf,
+  prefixRange,
+  singleKey,
+} from '../store/key-range.ts';
 import type { FolderEntry, KeyStore } from '../store/key-store.ts';
 import { foldersAround } from './folders.ts';
 
@@ -54,7 +62,8 @@ export class KeyTree {
   readonly #open = signal<ReadonlySet<string>>(new Set());
   /** Where the tree begins: more than one range if the user may not read everything. */
   readonly #roots = signal<readonly KeyRange[]>([allKeys]);
-  /** The key or folder whose place must be visible, even if its folder has more entries than were read. */
+  #selected: Key = '';
+  /** The selected key or folder, or the innermost folder around it that exists. It is visible even beyond "Show more". */
   readonly #shown = signal<Key | null>(null);
   readonly #refreshes = signal(0);
   #started: Promise<void> | null = null;
@@ -102,7 +111,7 @@ export class KeyTree {
 
   /** Opens the folders around a key or a folder, and the folder itself. */
   async show(key: Key): Promise<void> {
-    this.#shown.value = key;
+    this.#selected = key;
     await this.start();
     const around = this.#roots.value.find((range) => includes(range, key));
     if (around === undefined) return;
@@ -113,6 +122,23 @@ export class KeyTree {
       if (prefix.length <= top.prefix.length) continue;
       await this.open({ prefix, range: intersection(prefixRange(prefix), around) });
     }
+    await this.#findShown();
+  }
+
+  async #findShown(): Promise<void> {
+    const key = this.#selected;
+    const folders = foldersAround(key, this.#separator);
+    const ranges = folders.map(prefixRange);
+    if (key !== (folders.at(-1) ?? '')) ranges.push(singleKey(key));
+    let shown = ranges.pop();
+    // The details beside the tree say why a key cannot be read.
+    const hasKeys = async (range: KeyRange) =>
+      this.#list({ prefix: range.start, range }, 1).then(
+        ({ items }) => items.length > 0,
+        () => false,
+      );
+    while (shown !== undefined && !(await hasKeys(shown))) shown = ranges.pop();
+    if (key === this.#selected) this.#shown.value = shown?.start ?? null;
   }
 
   async open(folder: Folder): Promise<void> {
@@ -145,6 +171,7 @@ export class KeyTree {
     this.#refreshes.value += 1;
     await this.#begin();
     for (const row of this.rows()) if (row.kind === 'folder' && row.isOpen) await this.#reread(row.folder);
+    await this.#findShown();
   }
 
   /** The visible lines in order. */
@@ -217,13 +244,11 @@ export class KeyTree {
 
   async #load(folder: Folder, load: () => Promise<Pick<Level, 'entries' | 'next'>>): Promise<void> {
     const known = this.#level(folder);
-    if (known.isLoading) return;
-    this.#set(folder, { ...known, isLoading: true, error: null });
-    try {
-      this.#set(folder, { ...(await load()), isLoading: false, error: null });
-    } catch (error) {
-      this.#set(folder, { ...known, isLoading: false, error: error as Error });
-    }
+    const loading = { ...known, isLoading: true, error: null };
+    this.#set(folder, loading);
+    const read = await load().catch((error: unknown) => ({ error: error as Error }));
+    // A read that has begun later has seen more changes.
+    if (this.#level(folder) === loading) this.#set(folder, { ...loading, ...read, isLoading: false });
   }
 
   #set(folder: Folder, level: Level): void {

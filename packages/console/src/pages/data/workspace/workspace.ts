@@ -27,7 +27,8 @@ export class Workspace {
     const last = this.#lastSearch?.options;
     const isSame =
       last?.text === options.text && last.prefix === options.prefix && last.inValues === options.inValues;
-    if (!isSame || this.#lastSearch === null) this.#lastSearch = new KeySearch(this.store, options);
+    const readable = async () => this.tree.start().then(() => this.tree.roots);
+    if (!isSame || this.#lastSearch === null) this.#lastSearch = new KeySearch(this.store, options, readable);
     return this.#lastSearch;
   }
 }
