@@ -9,7 +9,6 @@ export const blocksNotRun = [
   ['docs/getting-started/scenarios.md', 'compose kill', needsDocker],
   ['docs/getting-started/install.md', 'apt install', needsRoot],
   ['docs/operating/members.md', 'systemctl restart', needsRoot],
-  ['docs/operating/console.md', 'proxy_pass', 'needs nginx'],
   ['examples/README.md', 'failover', 'runs until Ctrl-C; example-demos.test.ts runs it with --demo'],
   ['packages/console/README.md', 'api.call', 'is a part of a page in the browser'],
   ['packages/playground/README.md', 'npm run playground', 'serves at fixed ports until Ctrl-C'],
