@@ -21,6 +21,40 @@ async function assertFits(browser: ConsoleBrowser, page: Page, name: string): Pr
   await browser.capture(page, name);
 }
 
+/** Begins in the dialog that says how to start the added member m4. `takenName` is that of another member. */
+async function assertStartCommandStays(
+  browser: ConsoleBrowser,
+  page: Page,
+  takenName: string,
+): Promise<void> {
+  const dialog = page.getByRole('dialog');
+  const command = await dialog.getByText('quorate serve').textContent();
+  await dialog.getByRole('button', { name: 'Done' }).click();
+  await page.getByRole('button', { name: 'Start command' }).click();
+  assert.equal(await dialog.getByText('quorate serve').textContent(), command);
+  await page.reload();
+  await page.getByRole('button', { name: 'Start command' }).click();
+  assert.equal(await dialog.getByText('quorate serve').textContent(), command);
+  for (const [name, fault] of [
+    [takenName, `There already is a member ${takenName}.`],
+    ['m/4', 'Give a name of up to 220 letters'],
+  ] as const) {
+    await dialog.getByLabel('Name').fill(name);
+    await dialog.getByText(fault).waitFor();
+    assert.equal(await dialog.getByText('quorate serve').count(), 0);
+  }
+  // Another tab does not know the name, and makes none up.
+  await page.evaluate('sessionStorage.clear()');
+  await page.reload();
+  await page.getByRole('button', { name: 'Start command' }).click();
+  await dialog.getByText('The command needs a name').waitFor();
+  await dialog.getByLabel('Name').fill('m4');
+  await dialog.getByText('--name=m4').waitFor();
+  assert.equal(await dialog.getByText('quorate serve').textContent(), command);
+  await assertFits(browser, page, 'start-again');
+  await dialog.getByRole('button', { name: 'Done' }).click();
+}
+
 test('Backups notices a folder that is gone, and Usage leads from a deletion to free space', {
   skip: noBrowser,
 }, async () => {
@@ -88,17 +122,7 @@ test('the dialogs of Cluster outlast their members, and a page leads on from its
   await dialog.getByLabel('Name').fill('m4');
   await dialog.getByLabel('URL at which').fill(`http://127.0.0.1:${peerPort}`);
   await dialog.getByRole('button', { name: 'Add' }).click();
-  const command = await dialog.getByText('quorate serve').textContent();
-  await dialog.getByRole('button', { name: 'Done' }).click();
-  await page.getByRole('button', { name: 'Start command' }).click();
-  assert.equal(await dialog.getByText('quorate serve').textContent(), command);
-  await page.reload();
-  await page.getByRole('button', { name: 'Start command' }).click();
-  await dialog.getByLabel('Name').fill('m4');
-  await dialog.getByText('--name=m4').waitFor();
-  assert.equal(await dialog.getByText('quorate serve').textContent(), command);
-  await assertFits(browser, page, 'start-again');
-  await dialog.getByRole('button', { name: 'Done' }).click();
+  await assertStartCommandStays(browser, page, leader.name);
 
   await page.getByRole('row', { name: 'not started' }).getByRole('button', { name: 'Remove' }).click();
   const added = (await cluster.client.members()).find(({ name }) => name === '');

@@ -27,6 +27,10 @@ test('a full store names its largest prefixes, and the page Usage leads into the
   await assert.rejects(cluster.connect().put('more', 'x'), {
     hint: /^The largest prefixes: files\/ .* Delete keys/,
   });
+  // The command would clear all alarms, and the page clears one.
+  await alarm.getByRole('button', { name: 'Clear the alarm' }).click();
+  assert.doesNotMatch(await page.getByRole('dialog').innerText(), /The same as a command/);
+  await page.getByRole('button', { name: 'Cancel' }).click();
   await alarm.getByRole('link', { name: 'See what fills the store.' }).click();
   await page.getByRole('row', { name: /^sessions\/ 5 49 KiB 147 KiB/ }).waitFor();
   await page.getByRole('row', { name: /^12 more 12 / }).waitFor();

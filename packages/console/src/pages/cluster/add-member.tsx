@@ -16,8 +16,8 @@ import { memberAdd } from './cluster-methods.ts';
 import { Changed, useAsk } from './questions.tsx';
 import { hasStarted, leaderOf, nameOf } from './quorum.ts';
 
-/** The names that members got on this page, by peer URL. The cluster learns a name only when its member starts. */
-const givenNames = new WeakMap<Api, Map<string, string>>();
+/** The cluster learns a name only when its member starts. Until then the tab keeps it, by peer URL. It is no secret. */
+const storageKeyOf = (peerUrl: string): string => `quorate.member-name ${peerUrl}`;
 
 /** A button that adds a member to the cluster, and then says how to start it. */
 export function AddMember({ api }: { readonly api: Api }) {
@@ -35,8 +35,7 @@ function AddDialog({ api, now, onClose }: DialogProps) {
   const [isLearner, setLearner] = useState(false);
   const { isBusy, error, attempt, forgetError } = useAttempts();
   const add = async (): Promise<void> => setAdded(await addMember(api, now, { name, url, isLearner }));
-  if (added !== null)
-    return <StartDialog api={api} member={added} report={now} now={now} onClose={onClose} />;
+  if (added !== null) return <StartDialog member={added} report={now} now={now} onClose={onClose} />;
   return (
     <Dialog title="Add a member" onClose={onClose}>
       <form onSubmit={submitted(() => attempt(add))} onInput={forgetError}>
@@ -46,13 +45,7 @@ function AddDialog({ api, now, onClose }: DialogProps) {
         </p>
         <label>
           Name
-          <input
-            required
-            pattern="[^\s,=]+"
-            title="Without spaces, commas and equals signs"
-            value={name}
-            onInput={({ currentTarget }) => setName(currentTarget.value)}
-          />
+          <input required value={name} onInput={({ currentTarget }) => setName(currentTarget.value)} />
         </label>
         <label>
           URL at which the other members reach it
@@ -72,7 +65,10 @@ function AddDialog({ api, now, onClose }: DialogProps) {
           />
           Keep it a learner, which never votes, until somebody promotes it
         </label>
-        <CommandBlock command={addCommand({ name, url, isLearner })} />
+        <CommandBlock
+          title="A similar command, without the check of the port"
+          command={addCommand({ name, url, isLearner })}
+        />
         <Notice title="The member was not added" error={error} />
         <div class="actions">
           <Button onClick={onClose}>Cancel</Button>
@@ -97,11 +93,8 @@ async function addMember(api: Api, report: ClusterReport, { name, url, isLearner
   const peerUrl = parseMemberUrl(url);
   if (peerUrl === null)
     throw new Error(`${url} is not such a URL. Write http://HOST:PORT or https://HOST:PORT.`);
-  if (report.members.some((member) => member.name === name)) {
-    throw new Error(
-      `There already is a member ${shownName(name)}. Choose another name, or remove that member first.`,
-    );
-  }
+  const fault = faultOfName(name, report);
+  if (fault !== null) throw fault;
   // A member without client URLs may never get one, so only its peer URL counts here.
   const listening = startedMembers(report).map((each) => ({
     ...each,
@@ -111,9 +104,17 @@ async function addMember(api: Api, report: ClusterReport, { name, url, isLearner
   if (user !== undefined)
     throw new Error(`The member ${shownName(user.name)} uses this port. Choose another one.`);
   // The name is noted first, because the member may be added although the answer is lost.
-  givenNames.set(api, (givenNames.get(api) ?? new Map<string, string>()).set(peerUrl.origin, name));
+  sessionStorage.setItem(storageKeyOf(peerUrl.origin), name);
   const answer = await api.call(memberAdd, { peerURLs: [peerUrl.origin], isLearner });
   return { id: idOf(answer.member?.ID), peerUrls: [peerUrl.origin] };
+}
+
+/** Why a new member cannot have this name, or null. The pattern is that of `quorate serve --name`. */
+function faultOfName(name: string, { members }: ClusterReport): Error | null {
+  if (!/^[A-Za-z0-9][A-Za-z0-9._-]{0,219}$/.test(name))
+    return new Error('Give a name of up to 220 letters, digits, ".", "_" and "-", such as n1.');
+  if (!members.some((member) => member.name === name)) return null;
+  return new Error(`There already is a member ${name}. Choose another name, or remove that member first.`);
 }
 
 function startedMembers({ members }: ClusterReport): readonly StartedMember[] {
@@ -124,20 +125,21 @@ function startedMembers({ members }: ClusterReport): readonly StartedMember[] {
   }));
 }
 
-type StartDialogProps = DialogProps & { readonly member: Added; readonly report: ClusterReport };
+type StartDialogProps = Omit<DialogProps, 'api'> & { readonly member: Added; readonly report: ClusterReport };
 
 /** Shows the command that starts a member which was added. */
-export function StartDialog({ api, member, report, now, onClose }: StartDialogProps) {
+export function StartDialog({ member, report, now, onClose }: StartDialogProps) {
   const [seen] = useState(report);
   const [peerUrl = ''] = member.peerUrls;
-  const givenName = givenNames.get(api)?.get(peerUrl);
-  const [typedName, setTypedName] = useState('');
-  const name = givenName ?? (typedName || member.id);
+  const givenName = sessionStorage.getItem(storageKeyOf(peerUrl));
+  const [name, setName] = useState(givenName ?? '');
+  const fault = faultOfName(name, seen);
   const started = { name, peerUrl };
   const cluster = [...startedMembers(seen).filter((each) => each.peerUrl !== peerUrl), started];
   const settings = (leaderOf(seen)?.state ?? seen.members.find(({ state }) => state)?.state)?.settings ?? [];
   const { args, needsCertificate, preparation } = planStart(started, cluster, undefined, settings);
   const command = ['quorate serve', ...args.map(shellWord)].join(' \\\n  ');
+  const title = `Run this on ${new URL(peerUrl).hostname}, in an empty directory`;
   const present = now.members.find(({ id }) => id === member.id);
   // The report may not have a member yet that was added a moment ago.
   const wasListed = useRef(false);
@@ -147,23 +149,19 @@ export function StartDialog({ api, member, report, now, onClose }: StartDialogPr
     : wasListed.current && 'It was removed from the cluster.';
   return (
     <Dialog title={`${shownName(givenName ?? member.id)} is added. Now start it`} onClose={onClose}>
-      {givenName === undefined && (
-        <label>
-          Name, which the cluster learns when the member starts
-          <input value={typedName} onInput={({ currentTarget }) => setTypedName(currentTarget.value)} />
-        </label>
-      )}
-      {needsCertificate && (
+      <label>
+        Name, which the cluster learns when the member starts
+        <input value={name} onInput={({ currentTarget }) => setName(currentTarget.value)} />
+      </label>
+      <Notice title="The command needs a name" error={fault} />
+      {fault === null && needsCertificate && (
         <CommandBlock
           title="First make its certificate, where the key of your CA is"
           command={shellCommand(['quorate', 'certs', 'create', '--member', `${name}=${peerUrl}`])}
         />
       )}
       {preparation !== '' && <p>{preparation}</p>}
-      <CommandBlock
-        title={`Run this on ${new URL(peerUrl).hostname}, in an empty directory`}
-        command={command}
-      />
+      {fault === null && <CommandBlock title={title} command={command} />}
       <Changed text={change} />
       <div class="actions">
         <Button kind="primary" onClick={onClose}>

@@ -50,7 +50,6 @@ function StaleAlarm({ api }: { readonly api: Api }) {
         }
         action="Clear the alarm"
         isDangerous
-        command="quorate alarm disarm"
         onConfirm={() => api.call(changeAlarm, { action: 'DEACTIVATE', memberID: '0', alarm: 'STALE' })}
         onClose={onClose}
       />
@@ -98,7 +97,6 @@ function Alarm({ api, report, member, type }: AlarmProps) {
           </>
         }
         action="Clear the alarm"
-        command="quorate alarm disarm"
         onConfirm={() =>
           api.call(changeAlarm, { action: 'DEACTIVATE', memberID: jsonId(member.id), alarm: type })
         }
