@@ -107,6 +107,40 @@ describe('jobs, backups and users in the console', { skip: noBrowser }, () => {
     await page.close();
   });
 
+  test('a page reads again after the member did not answer', async () => {
+    await using own = await openMember({ dataDir: join(directory, 'retried'), listenClientUrls });
+    await own.client.roles.add('auditor');
+    await own.client.put('logs/1', 'v');
+    const page = await browser.visit(endpointOf(own), '#/backups');
+    const noLeader = { status: 503, json: { code: 14, message: 'etcdserver: no leader' } };
+    for (const [address, path, shown] of [
+      ['users', /auth\/user\/list/, 'auditor'],
+      ['usage', /browse\/usage/, 'logs/'],
+    ] as const) {
+      await page.route(path, (route) => route.fulfill(noLeader));
+      await page.goto(page.url().replace(/#.*/, `#/${address}`));
+      await page.getByRole('alert').getByText('no leader', { exact: true }).waitFor();
+      await page.unroute(path);
+      await page.getByRole('row', { name: shown }).waitFor();
+      assert.equal(await page.getByRole('alert').count(), 0);
+    }
+    await page.close();
+  });
+
+  test('a grant names the escapes of its prefix, and offers the literal one', async () => {
+    await member.client.roles.add('windows');
+    const page = await browser.visit(endpointOf(member), '#/users');
+    const role = page.getByRole('row', { name: /^windows/ });
+    await role.getByRole('button', { name: 'Grant a permission' }).click();
+    await page.getByLabel('Prefix or key').fill('DOMAIN\\tom/');
+    await page.getByText('\\t is read as a tab').waitFor();
+    await page.getByRole('button', { name: 'Keep the backslashes as typed' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Grant', exact: true }).click();
+    await role.getByText('read the prefix DOMAIN\\\\tom/').waitFor();
+    await page.close();
+    await member.client.roles.remove('windows');
+  });
+
   test('root manages users and roles, and a user is offered what the roles permit', async () => {
     const { client } = member;
     for (const key of ['team/plan', 'motd']) await client.put(key, 'hello');

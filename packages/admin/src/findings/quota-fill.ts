@@ -67,7 +67,8 @@ export function checkQuotas(quotas: readonly NamedQuota[] | string): Finding | r
   return [...findings.slice(0, namedMax), check.found('warning', rest, '"quorate quota list" shows all.')];
 }
 
-function figuresOf({ bytes, keys, maxBytes = null, maxKeys = null }: QuotaFigures): string {
+/** The usage and the limits, such as "24 B of 2 KiB, 2 of 2 keys". */
+export function figuresOf({ bytes, keys, maxBytes = null, maxKeys = null }: QuotaFigures): string {
   return [
     ...(maxBytes === null ? [] : [`${sizeText(bytes)} of ${sizeText(maxBytes)}`]),
     ...(maxKeys === null ? [] : [`${keys} of ${counted(maxKeys, 'key')}`]),

@@ -17,8 +17,22 @@ export class ApiError extends Error {
     return this.code === 16 || loginMessages.has(this.message);
   }
 
+  /** Whether the cause lies with the member or the network, so that the same read can succeed later. */
+  get isTransient(): boolean {
+    return [2, 4, 8, 13, unavailable, 15].includes(this.code) && !isAnswerTooLarge(this);
+  }
+
+  /** The prefix whose quota is exceeded, with escapes. Empty for the quota of the store, and null for other errors. */
+  get quotaPrefix(): string | null {
+    const found = atQuota.exec(this.message);
+    return found && (found[1] ?? '');
+  }
+
   /** What the user can do about it, or null. */
   get hint(): string | null {
+    if (this.quotaPrefix === '') return 'Delete keys, or raise --quota-backend-bytes on all members.';
+    if (this.quotaPrefix !== null)
+      return 'Delete keys below the prefix, or raise its limits with "quorate quota set".';
     return hintsOfMessages.get(this.message) ?? hints.get(this.code) ?? null;
   }
 }
@@ -49,6 +63,8 @@ export const permissionDenied = 7;
 export const unimplemented = 12;
 /** The status of a member that cannot be reached, or has no leader. */
 export const unavailable = 14;
+
+const atQuota = /(?:^database space exceeded|exceed the quota of the (?:store|prefix "(.*)"))$/s;
 
 /** Refusals with other codes than 16. The words are etcd's. */
 const loginMessages: ReadonlySet<string> = new Set(['user name is empty', 'revision of auth store is old']);

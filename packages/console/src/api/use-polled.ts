@@ -7,9 +7,11 @@ import { ApiError, permissionDenied } from './api-error.ts';
  */
 export type Polled<Value> = { readonly value: Value | null; readonly error: Error | null };
 
+const retryMs = 2_000;
+
 /**
- * Loads a value now and again `intervalMs` after each answer, while the page is visible; with null, only once. Loads
- * anew at once if one of `inputs` changes, which are the values that `load` uses.
+ * Loads a value now and again `intervalMs` after each answer, while the page is visible; with null, only after a
+ * transient failure. Loads anew at once if one of `inputs` changes, which are the values that `load` uses.
  */
 export function usePolled<Value>(
   load: (signal: AbortSignal) => Promise<Value>,
@@ -25,13 +27,14 @@ export function usePolled<Value>(
         try {
           const value = await load(signal);
           if (!signal.aborted) setPolled({ value, error: null });
+          if (intervalMs === null) return;
         } catch (error) {
           const isDenied = error instanceof ApiError && error.code === permissionDenied;
           if (!signal.aborted)
             setPolled(({ value }) => ({ value: isDenied ? null : value, error: error as Error }));
+          if (intervalMs === null && !(error instanceof ApiError && error.isTransient)) return;
         }
-        if (intervalMs === null) return;
-        await passed(typeof intervalMs === 'number' ? intervalMs : intervalMs(), signal);
+        await passed(typeof intervalMs === 'function' ? intervalMs() : (intervalMs ?? retryMs), signal);
         await visible(signal);
       }
     };

@@ -1,3 +1,5 @@
+import { type ComponentChild, createContext } from 'preact';
+import { useContext } from 'preact/hooks';
 import { ApiError } from '../api/api-error.ts';
 import { Advice } from './advice.tsx';
 
@@ -13,8 +15,12 @@ export class ConflictError extends Error {
   override readonly name = 'ConflictError';
 }
 
+/** Draws the usage and the limits of the quota that has the `quotaPrefix` of an error. */
+export const quotaUsageContext = createContext<(prefix: string) => ComponentChild>(() => null);
+
 /** Tells what went wrong, and what to do about it. Shows nothing if there is no error. */
 export function Notice({ title, error }: NoticeProps) {
+  const quotaUsage = useContext(quotaUsageContext);
   if (error === null) return null;
   const hint = error instanceof ApiError ? error.hint : null;
   const isUnknown = error instanceof ApiError && error.isOutcomeUnknown;
@@ -24,6 +30,7 @@ export function Notice({ title, error }: NoticeProps) {
       <p>
         <Advice text={error.message} />
       </p>
+      {error instanceof ApiError && error.quotaPrefix !== null && quotaUsage(error.quotaPrefix)}
       {hint !== null && (
         <p class="muted">
           <Advice text={hint} />

@@ -5,7 +5,7 @@ import { type ClusterReport, readClusterReport } from '../../api/cluster-report.
 import { type Polled, usePolled } from '../../api/use-polled.ts';
 import { readVersions, type Versions } from '../../api/versions.ts';
 import { formatSpan } from '../../components/units.ts';
-import { readQuotas } from '../usage/usage-api.ts';
+import { readQuotas } from '../data/transfer/quotas.ts';
 import { type Failover, leadershipAfter, unknownLeadership } from './failover.ts';
 import { findingsOf } from './findings.ts';
 import { MetricsHistory } from './metrics-history.ts';

@@ -33,6 +33,7 @@ export function CompactDialog({ api, revision, children, onDone, onClose }: Comp
           <p>
             Deleted keys and earlier values up to revision {formatCount(revision)} are removed for good, under
             all prefixes. Present values stay. The store reuses the space, and its files may keep their size.
+            It makes no room under the quota of a prefix.
           </p>
           <p>
             After that, only a backup can undo those changes. Programs that read or resume a watch from an

@@ -5,25 +5,22 @@ import { Notice } from '../../components/notice.tsx';
 import { type Column, Table } from '../../components/table.tsx';
 import { formatBytes, formatCount } from '../../components/units.ts';
 import { type Key, shownKey } from '../data/store/key.ts';
-import { addressOfPrefix, type Quota, readQuotas } from './usage-api.ts';
+import { type Quota, readQuotas } from '../data/transfer/quotas.ts';
+import { addressOfPrefix } from './usage-api.ts';
 
 const shownMax = 30;
 
+const orDash = (limit: number | null, format: typeof formatCount) => (limit === null ? '–' : format(limit));
+const freeBytesOf = ({ bytes, maxBytes }: Quota) => maxBytes && Math.max(0, maxBytes - bytes);
+
 const columns: readonly Column<Quota>[] = [
   { title: 'Prefix', cell: ({ prefix }) => <a href={addressOfPrefix(prefix)}>{shownKey(prefix)}</a> },
-  { title: 'State', cell: (quota) => <strong>{quotaState(quota)}</strong> },
+  { title: 'State', cell: (quota) => <strong data-state={quotaState(quota)}>{quotaState(quota)}</strong> },
   { title: 'Keys', isNumber: true, cell: ({ keys }) => formatCount(keys) },
-  {
-    title: 'Max keys',
-    isNumber: true,
-    cell: ({ maxKeys }) => (maxKeys === null ? '–' : formatCount(maxKeys)),
-  },
+  { title: 'Max keys', isNumber: true, cell: ({ maxKeys }) => orDash(maxKeys, formatCount) },
   { title: 'Live', isNumber: true, cell: ({ bytes }) => formatBytes(bytes) },
-  {
-    title: 'Max live',
-    isNumber: true,
-    cell: ({ maxBytes }) => (maxBytes === null ? '–' : formatBytes(maxBytes)),
-  },
+  { title: 'Max live', isNumber: true, cell: ({ maxBytes }) => orDash(maxBytes, formatBytes) },
+  { title: 'Free', isNumber: true, cell: (quota) => orDash(freeBytesOf(quota), formatBytes) },
 ];
 
 /** The quotas that limit keys below a prefix, the fullest first. Shows nothing if there are none, as below cluster version 7. */
@@ -42,7 +39,8 @@ export function Quotas({ api, prefix }: { readonly api: Api; readonly prefix: Ke
       />
       <p>
         {quotas.length > shownMax && `These are the fullest ${shownMax} of ${formatCount(quotas.length)}. `}
-        To change a limit, run <code>quorate quota set</code>.
+        Only live keys count, so a compaction makes no room here. To change a limit, run{' '}
+        <code>quorate quota set</code>.
       </p>
     </section>
   );

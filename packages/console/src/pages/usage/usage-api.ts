@@ -1,11 +1,7 @@
-import { type NamedQuota, quotasAround } from '@quorate/admin/findings';
-import { shortName } from '@quorate/text';
-import { ApiError, unimplemented } from '../../api/api-error.ts';
-import type { Api } from '../../api/api.ts';
 import { numberOf } from '../../api/json-values.ts';
 import { method } from '../../api/method.ts';
 import { addressOf } from '../../navigation/location.ts';
-import { bytesOfKey, type Key, shownKey } from '../data/store/key.ts';
+import { type Key, shownKey } from '../data/store/key.ts';
 
 export const addressOfPrefix = (prefix: Key): string => addressOf('usage', { prefix: shownKey(prefix) });
 
@@ -68,43 +64,5 @@ export function toStoreUsage(store: StoreJson): StoreUsage {
     clientSessions: numberOf(store.client_sessions),
     clientSessionBytes: numberOf(store.client_session_bytes),
     overheadBytes: numberOf(store.overhead_bytes),
-  };
-}
-
-type QuotaJson = Partial<Record<'prefix' | 'max_bytes' | 'max_keys' | 'bytes' | 'keys', string>> & {
-  readonly is_counting?: boolean;
-};
-
-const listQuotas = method<object, { readonly quotas?: readonly QuotaJson[] }>('quorate/quotas/list', {
-  timeoutMs: 10_000,
-});
-
-export type Quota = NamedQuota & {
-  readonly prefix: Key;
-  readonly maxBytes: number | null;
-  readonly maxKeys: number | null;
-};
-
-/** The quotas that the user may read and that limit some key below `prefix`, the fullest first. None below cluster version 7. */
-export async function readQuotas(api: Api, signal: AbortSignal, prefix: Key = ''): Promise<Quota[]> {
-  try {
-    const { quotas = [] } = await api.call(listQuotas, {}, signal);
-    return quotasAround(quotas.map(toQuota), prefix, (quota) => quota.prefix);
-  } catch (error) {
-    if (error instanceof ApiError && error.code === unimplemented) return [];
-    throw error;
-  }
-}
-
-function toQuota(quota: QuotaJson): Quota {
-  const prefix = atob(quota.prefix ?? '');
-  return {
-    prefix,
-    name: shortName(bytesOfKey(prefix)),
-    bytes: numberOf(quota.bytes),
-    keys: numberOf(quota.keys),
-    maxBytes: quota.max_bytes === undefined ? null : numberOf(quota.max_bytes),
-    maxKeys: quota.max_keys === undefined ? null : numberOf(quota.max_keys),
-    isCounting: quota.is_counting === true,
   };
 }

@@ -117,12 +117,13 @@ function History(props: { readonly api: Api; readonly revision: number; readonly
   const [isAsking, setAsking] = useState(false);
   return (
     <>
-      <h2>Why a deletion frees no space at once</h2>
+      <h2>Why a deletion frees no space in the store at once</h2>
       <p>
         Deleted keys and earlier values stay as history, for undo and for watches that resume. History counts
-        toward the quota until a compaction removes it. By default, the members compact by themselves: what is
-        old, and more when the quota is nearly used. If a deletion is the latest change, a compaction leaves
-        the names of its keys until the next write.
+        toward the quota of the whole store until a compaction removes it, but never toward the quota of a
+        prefix. By default, the members compact by themselves: what is old, and more when the store's quota is
+        nearly used. If a deletion is the latest change, a compaction leaves the names of its keys until the
+        next write.
       </p>
       {may.administer() ? (
         <Button onClick={() => setAsking(true)}>Compact the history…</Button>

@@ -1,4 +1,6 @@
+import { useState } from 'preact/hooks';
 import type { Permission } from '../../api/permissions.ts';
+import { EscapeNote } from '../../components/escape-note.tsx';
 import { Name } from '../../components/name.tsx';
 import { shownName } from '../../components/shown-name.ts';
 import { Table } from '../../components/table.tsx';
@@ -108,10 +110,7 @@ function Actions({ role: { name }, ...section }: RoleProps) {
             <option value="all">all keys</option>
           </select>
         </label>
-        <label>
-          Prefix or key
-          <input name="key" autocomplete="off" spellcheck={false} placeholder="config/" />
-        </label>
+        <KeyField />
         <p class="muted">The role keeps what it permits now. To permit less, revoke a permission first.</p>
       </ChangeButton>
       <ChangeButton
@@ -126,6 +125,19 @@ function Actions({ role: { name }, ...section }: RoleProps) {
         <p>{holders === '' ? 'No listed user has it.' : `These users lose it at once: ${holders}.`}</p>
       </ChangeButton>
     </div>
+  );
+}
+
+function KeyField() {
+  const [text, setText] = useState('');
+  return (
+    <>
+      <label onInput={({ target }) => setText((target as HTMLInputElement).value)}>
+        Prefix or key
+        <input name="key" autocomplete="off" spellcheck={false} placeholder="config/" value={text} />
+      </label>
+      <EscapeNote text={text} onChange={setText} />
+    </>
   );
 }
 

@@ -1,6 +1,7 @@
 import { useRef, useState } from 'preact/hooks';
 import { Button } from '../../../components/button.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
+import { EscapeNote } from '../../../components/escape-note.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { submitted } from '../../../components/submitted.ts';
 import { formatBytes } from '../../../components/units.ts';
@@ -53,6 +54,7 @@ export function CopyDialog({ workspace, prefix, onClose, onDone }: PrefixDialogP
               onInput={({ currentTarget }) => setTarget(currentTarget.value)}
             />
           </label>
+          <EscapeNote text={target} onChange={setTarget} />
           <p class="muted">The copy of a key with a TTL expires with the original.</p>
           <Notice title="Cannot copy" error={error} />
           <div class="actions">
@@ -82,11 +84,7 @@ export function CopyDialog({ workspace, prefix, onClose, onDone }: PrefixDialogP
   );
 }
 
-type CopyOptions = {
-  readonly prefix: Key;
-  readonly to: Key;
-  readonly revision: number;
-};
+type CopyOptions = { readonly prefix: Key; readonly to: Key; readonly revision: number };
 type Copies = { readonly to: Key; readonly wanted: readonly Wanted[]; readonly notes: readonly string[] };
 
 /** Reads keys as they were at a revision, and gives them another prefix. */

@@ -55,6 +55,7 @@ export function DeleteDialog({ workspace, prefix, onClose, onDone }: PrefixDialo
       isDangerous
       isReady={count > 0 || (isForced && extent !== null)}
       command={rangeCommand('del', range)}
+      isCommandUnguarded={isCompared}
       onConfirm={remove}
       onClose={onClose}
     />

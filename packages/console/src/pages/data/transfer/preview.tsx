@@ -1,4 +1,5 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
+import { usePolled } from '../../../api/use-polled.ts';
 import { Notice } from '../../../components/notice.tsx';
 import { counted, formatBytes, formatCount } from '../../../components/units.ts';
 import { type Key, shownKey } from '../store/key.ts';
@@ -30,37 +31,24 @@ const measuredMaxBytes = 16 * 1024 ** 2;
 export const firstMax = 5;
 
 /** Counts the keys of a range at once, and then measures them. Null until the keys are counted. A new `round` does it again. */
-export function useExtent(
-  store: KeyStore,
-  range: KeyRange,
-  round = 0,
-): { extent: Extent | null; error: Error | null } {
+export function useExtent(store: KeyStore, range: KeyRange, round = 0) {
   const [extent, setExtent] = useState<Extent | null>(null);
-  const [error, setError] = useState<Error | null>(null);
-  useEffect(() => {
+  const measure = async (signal: AbortSignal): Promise<void> => {
     setExtent(null);
-    setError(null);
-    const controller = new AbortController();
-    const measure = async (signal: AbortSignal): Promise<void> => {
-      const total = await store.count(range, signal);
-      let measured: Extent = { ...total, bytes: 0, isMeasured: false, first: [] };
-      setExtent(measured);
-      const { revision } = total;
-      for await (const part of store.stream(range, { revision, keysOnly: false }, signal)) {
-        // Base64 takes four characters for three bytes.
-        const bytes = part.reduce((sum, { key, value = '' }) => sum + (key.length + value.length) * 0.75, 0);
-        const first = [...measured.first, ...part.slice(0, firstMax).map(({ key }) => atob(key))];
-        measured = { ...measured, bytes: measured.bytes + bytes, first: first.slice(0, firstMax) };
-        if (measured.bytes > measuredMaxBytes) break;
-      }
-      setExtent({ ...measured, isMeasured: measured.bytes <= measuredMaxBytes });
-    };
-    measure(controller.signal).catch((failure: unknown) => {
-      if (!controller.signal.aborted) setError(failure as Error);
-    });
-    return () => controller.abort();
-  }, [round]);
-  return { extent, error };
+    const total = await store.count(range, signal);
+    let measured: Extent = { ...total, bytes: 0, isMeasured: false, first: [] };
+    setExtent(measured);
+    const { revision } = total;
+    for await (const part of store.stream(range, { revision, keysOnly: false }, signal)) {
+      // Base64 takes four characters for three bytes.
+      const bytes = part.reduce((sum, { key, value = '' }) => sum + (key.length + value.length) * 0.75, 0);
+      const first = [...measured.first, ...part.slice(0, firstMax).map(({ key }) => atob(key))];
+      measured = { ...measured, bytes: measured.bytes + bytes, first: first.slice(0, firstMax) };
+      if (measured.bytes > measuredMaxBytes) break;
+    }
+    setExtent({ ...measured, isMeasured: measured.bytes <= measuredMaxBytes });
+  };
+  return { extent, error: usePolled(measure, null, [round]).error };
 }
 
 /** Says how many keys there are, how large they are, and which ones come first. */
@@ -88,14 +76,10 @@ export function Preview({ extent, error }: ReturnType<typeof useExtent>) {
 
 const namedMax = 1_000;
 
+type KeyNamesProps = { readonly keys: readonly Key[]; readonly count?: number };
+
 /** Names keys, which are the first of `count`. */
-export function KeyNames({
-  keys,
-  count = keys.length,
-}: {
-  readonly keys: readonly Key[];
-  readonly count?: number;
-}) {
+export function KeyNames({ keys, count = keys.length }: KeyNamesProps) {
   const named = keys.slice(0, namedMax);
   return (
     <ul class="first-keys">

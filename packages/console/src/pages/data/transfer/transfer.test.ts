@@ -4,6 +4,7 @@ import { savedForms } from '@quorate/text/testing';
 import { bytesOfKey, type Key } from '../store/key.ts';
 import type { Entry } from '../store/key-store.ts';
 import { exportedLine, parseExport, readImport, type Wanted } from './export-format.ts';
+import { overflowOf, type Quota } from './quotas.ts';
 import { changesOf, planWrites } from './write-plan.ts';
 
 const wanted = (key: Key, value: string): Wanted => ({ key, value: bytesOfKey(value) });
@@ -129,6 +130,31 @@ describe('a plan for writes', () => {
     ]);
     const [step] = planWrites(all, current, true).steps;
     assert.deepEqual(step?.conditions[1], { kind: 'unchanged', key: 'other', modRevision: 5 });
+  });
+
+  test('exceeds a quota only if it grows the prefix beyond a limit', () => {
+    const quota = {
+      prefix: '',
+      name: '',
+      bytes: 11,
+      keys: 2,
+      maxBytes: null,
+      maxKeys: null,
+      isCounting: false,
+    };
+    const overflow = (lines: readonly Wanted[], limits: Partial<Quota>) =>
+      overflowOf(planWrites(lines, current, true), [{ ...quota, ...limits }])?.message;
+    assert.equal(overflow(all, { maxBytes: 15, maxKeys: 3 }), undefined);
+    assert.equal(
+      overflow(all, { maxBytes: 14 }),
+      '1 new key and 4 B more would exceed the quota of the store',
+    );
+    assert.match(overflow(all, { prefix: 'n', maxKeys: 2 }) ?? '', /the quota of the prefix "n"$/);
+    assert.equal(overflow(all, { prefix: 'o', maxBytes: 0, maxKeys: 0 }), undefined);
+    assert.match(
+      overflow([wanted('other', 'xyz')], { prefix: 'o', maxBytes: 12 }) ?? '',
+      /^0 new keys and 2 B more/,
+    );
   });
 
   test('gives keys the time that is left when their step is made', () => {

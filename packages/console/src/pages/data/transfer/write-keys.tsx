@@ -15,6 +15,7 @@ import { readExisting } from './examine.ts';
 import { leaseSourceOf } from './expiry-reading.ts';
 import type { Wanted } from './export-format.ts';
 import { KeyNames, someKeys } from './preview.tsx';
+import { overflowOf, type Quota, readAllQuotas } from './quotas.ts';
 import {
   changedKeysOf,
   changesOf,
@@ -37,10 +38,11 @@ type WriteKeysProps = {
   readonly onDone: (keys: string) => void;
 };
 
-/** Those of the wanted keys that exist, their leases, and the cluster's time when they were read. */
+/** Those of the wanted keys that exist, their leases, the quotas, and the cluster's time when they were read. */
 type Existing = {
   readonly entries: ReadonlyMap<Key, Entry>;
   readonly leases: ReadonlyMap<bigint, WallClockLease>;
+  readonly quotas: readonly Quota[];
   readonly dateMs: number;
 };
 
@@ -50,6 +52,9 @@ export function WriteKeys(props: WriteKeysProps) {
   const { existing, changed, comparing, examine, ...writing } = useWriting(props);
   const { plan, overwrites, setOverwrites, isForced, setForced, done, written, error, write, stop } = writing;
   const steps = plan?.steps.length ?? 0;
+  const overflow = useMemo(() => plan && overflowOf(plan, existing?.quotas ?? []), [plan]);
+  // The store may make room by a compaction, which a prefix cannot.
+  const mayFit = overflow === null || overflow.quotaPrefix === '';
   return (
     <>
       {plan === null ? (
@@ -60,8 +65,11 @@ export function WriteKeys(props: WriteKeysProps) {
       {changed !== null && changed.length > 0 && <p>Changed meanwhile: {someKeys(changed)}</p>}
       {changed !== null && overwrites && <ForceChoice isForced={isForced} onChange={setForced} />}
       {written.size > 0 && <p>Written so far: {counted(written.size, 'key')}</p>}
-      {command !== null && <CommandBlock command={command} />}
+      {command !== null && (
+        <CommandBlock title="A similar command, which overwrites without asking" command={command} />
+      )}
       <Notice title="It is not complete" error={error} />
+      <Notice title={mayFit ? 'This may not fit' : 'This does not fit'} error={overflow} />
       <Notice title="Cannot compare with the keys that exist" error={comparing.error} />
       {done !== null && steps > 1 && <progress aria-label="Written" max={steps} value={done} />}
       <div class="actions">
@@ -70,10 +78,12 @@ export function WriteKeys(props: WriteKeysProps) {
         ) : (
           <Button onClick={stop}>Stop</Button>
         )}
-        {comparing.error !== null && <Button onClick={() => void examine()}>Compare again</Button>}
+        {(comparing.error !== null || !mayFit) && (
+          <Button onClick={() => void examine()}>Compare again</Button>
+        )}
         <Button
           kind={overwrites ? 'danger' : 'primary'}
-          disabled={plan === null || steps === 0 || done !== null}
+          disabled={plan === null || steps === 0 || done !== null || !mayFit}
           onClick={() => plan !== null && existing !== null && void write(plan, existing)}
         >
           {action} {counted(plan?.written.length ?? 0, 'key')}
@@ -133,19 +143,8 @@ function useWriting({ workspace, wanted, onClose, onDone }: WriteKeysProps) {
   const stop = (): void => {
     isStopped.current = true;
   };
-  return {
-    ...comparison,
-    plan,
-    overwrites,
-    setOverwrites,
-    isForced,
-    setForced,
-    done,
-    written,
-    error,
-    write,
-    stop,
-  };
+  const choices = { overwrites, setOverwrites, isForced, setForced };
+  return { ...comparison, ...choices, plan, done, written, error, write, stop };
 }
 
 function useComparison(workspace: Workspace, wanted: readonly Wanted[]) {
@@ -179,7 +178,8 @@ async function readWithLeases(
   const clock = clockFor(workspace, wanted, signal);
   const ids = leasesToCompare(existingKeysOf(wanted, entries));
   const leases = await readWallClockLeases(leaseSourceOf(workspace.api, clock, signal), ids);
-  return { entries, leases, dateMs: await clock.dateMs() };
+  const quotas = await readAllQuotas(workspace.api, signal);
+  return { entries, leases, quotas, dateMs: await clock.dateMs() };
 }
 
 /** The cluster is asked for its wall-clock time only if a key expires. */
@@ -228,7 +228,7 @@ function Plan({ plan, overwrites, onOverwrite }: PlanProps) {
       {steps.length > 1 && (
         <p>
           This is too much for one transaction. It takes <strong>{steps.length} steps</strong>, and others can
-          see a part of it meanwhile. If it stops, start it again: it goes on where it stopped.
+          see a part of it meanwhile. If it stops, what is written stays.
         </p>
       )}
     </>

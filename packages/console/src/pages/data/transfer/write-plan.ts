@@ -31,6 +31,8 @@ export type WritePlan = {
   readonly expired: number;
   /** The keys that the steps write. */
   readonly written: readonly Key[];
+  /** The bytes that each of them adds to the live data. Negative if its value shrinks. */
+  readonly growths: ReadonlyMap<Key, number>;
   readonly steps: readonly Step[];
 };
 
@@ -56,6 +58,11 @@ export function planWrites(
   const held = wanted.filter(({ key }) => comparisons.get(key) === 'held').length;
   const created = wanted.filter(({ key }) => !current.has(key));
   const written = overwrites ? [...created, ...differing] : created;
+  const sizeOf = (each?: Wanted): number => (each === undefined ? 0 : each.key.length + each.value.length);
+  const growthOf = (each: Wanted): number => sizeOf(each) - sizeOf(current.get(each.key));
+  const steps = stepsOf(written, current);
+  // A quota judges each step by itself. So if there are several, the writes that make room come first.
+  const ordered = written.toSorted((one, other) => Math.sign(growthOf(one)) - Math.sign(growthOf(other)));
   return {
     created: created.length,
     differing: differing.map(({ key }) => key),
@@ -63,7 +70,8 @@ export function planWrites(
     held,
     expired: all.length - wanted.length,
     written: written.map(({ key }) => key),
-    steps: stepsOf(written, current),
+    growths: new Map(written.map((each) => [each.key, growthOf(each)])),
+    steps: steps.length > 1 ? stepsOf(ordered, current) : steps,
   };
 }
 
