@@ -167,6 +167,10 @@ describe('the live page', { skip: noBrowser }, () => {
     await page.getByLabel('Keys that begin with').fill('other/');
     await page.getByRole('button', { name: 'Watch' }).click();
     await page.getByRole('alert').getByText('permission denied').waitFor();
+    // An empty field means all keys, not the default prefix.
+    await page.getByLabel('Keys that begin with').fill('');
+    await page.getByRole('button', { name: 'Watch' }).click();
+    await page.getByText('quorate watch --all').waitFor();
     assert.equal(await page.getByRole('link', { name: 'Sessions' }).count(), 0);
     await page.getByRole('link', { name: 'Locks' }).click();
     await page.getByText('No client holds a lock').waitFor();

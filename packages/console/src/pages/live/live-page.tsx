@@ -1,7 +1,6 @@
 import { useEffect, useMemo } from 'preact/hooks';
 import type { Api } from '../../api/api.ts';
 import { may, readableSpans } from '../../api/rights.ts';
-import { addressOf } from '../../navigation/location.ts';
 import type { PageProps } from '../page.ts';
 import { BullmqView } from './bullmq/bullmq-view.tsx';
 import { useKnownQueues } from './bullmq/use-queues.ts';
@@ -10,6 +9,7 @@ import { ChangesView } from './changes/changes-view.tsx';
 import { defaultPrefix } from './changes/default-prefix.ts';
 import { JobsView } from './jobs/jobs-view.tsx';
 import { LeasesView } from './leases/leases-view.tsx';
+import { liveAddress } from './live-address.ts';
 import { QueuesView } from './queues/queues-view.tsx';
 import { SessionsView } from './sessions/sessions-view.tsx';
 
@@ -39,7 +39,7 @@ export function LivePage({ api, query }: PageProps) {
           .map(({ name, title }) => (
             <a
               key={name}
-              href={addressOf('live', { ...Object.fromEntries(query), view: name })}
+              href={liveAddress({ view: name })}
               aria-current={name === shown.name ? 'page' : undefined}
             >
               {title}

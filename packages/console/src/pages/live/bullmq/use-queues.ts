@@ -2,9 +2,10 @@ import { useRef } from 'preact/hooks';
 import type { Api } from '../../../api/api.ts';
 import { may } from '../../../api/rights.ts';
 import { type Polled, usePolled } from '../../../api/use-polled.ts';
-import { addressOf, currentLocation } from '../../../navigation/location.ts';
+import { currentLocation } from '../../../navigation/location.ts';
 import { shownKey, typedKey } from '../../data/store/key.ts';
 import { prefixRange } from '../../data/store/key-range.ts';
+import { liveAddress } from '../live-address.ts';
 import { findQueues, type JobQueue, type JobQueues } from './bullmq-api.ts';
 import { defaultQueuePrefix } from './layout.ts';
 
@@ -20,10 +21,11 @@ export function queuePrefix(): string {
 
 /** The address of the list of queues, or of one queue's failures. */
 export function addressOfQueues(prefix: string, queue?: JobQueue): string {
-  return addressOf('live', {
+  return liveAddress({
     view: 'queues',
-    ...(prefix !== defaultQueuePrefix && { 'queue-prefix': prefix }),
-    ...(queue !== undefined && { queue: shownKey(queue.folder.slice(typedKey(prefix).length, -1)) }),
+    'queue-prefix': prefix === defaultQueuePrefix ? null : prefix,
+    queue: queue === undefined ? null : shownKey(queue.folder.slice(typedKey(prefix).length, -1)),
+    job: null,
   });
 }
 

@@ -1,7 +1,6 @@
 import { printable } from '@quorate/text/printable';
 import type { Api } from '../../../api/api.ts';
 import { bytesOf } from '../../../api/json-values.ts';
-import { method } from '../../../api/method.ts';
 import { usePolled } from '../../../api/use-polled.ts';
 import { Button } from '../../../components/button.tsx';
 import { CommandBlock } from '../../../components/command-block.tsx';
@@ -9,14 +8,10 @@ import { Dialog } from '../../../components/dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { shellCommand } from '../../../components/shell-command.ts';
 import { counted } from '../../../components/units.ts';
+import { KeyStore } from '../../data/store/key-store.ts';
 import type { Change } from './change.ts';
 
 type ChangeDetailsProps = { readonly api: Api; readonly change: Change; readonly onClose: () => void };
-
-const range = method<
-  { readonly key: string; readonly revision: number },
-  { readonly kvs?: readonly { readonly value?: string }[] }
->('kv/range');
 
 /** The most of a value that a dialog can show. */
 const shownMaxBytes = 20_000;
@@ -51,14 +46,14 @@ type ValueProps = {
 
 /** The value of a key at a revision. */
 function Value({ api, title, keyBase64: key, revision }: ValueProps) {
-  const read = async (signal: AbortSignal) => (await api.call(range, { key, revision }, signal)).kvs ?? [];
+  const read = async (signal: AbortSignal) => [await new KeyStore(api).read(atob(key), revision, signal)];
   const { value: entries, error } = usePolled(read, null, [key, revision]);
-  const value = entries?.[0] === undefined ? null : bytesOf(entries[0].value);
+  const value = entries?.[0]?.value ?? null;
   return (
     <section>
       <h3>{title}</h3>
       <Notice title="Cannot read this value" error={error} />
-      {entries?.length === 0 && <p class="muted">The key did not exist.</p>}
+      {entries?.[0] === null && <p class="muted">The key did not exist.</p>}
       {value !== null && (
         <>
           <pre tabIndex={0}>{shownText(value)}</pre>

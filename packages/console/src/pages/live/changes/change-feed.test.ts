@@ -143,7 +143,6 @@ test('the filter hides changes and removes none, and the list says which it no l
     key: `key${revision}`,
     keyBase64: btoa(`key${revision}`),
     preview: '',
-    valueBytes: 0,
     isNew: false,
     lease: null,
     arrivedMs: null,

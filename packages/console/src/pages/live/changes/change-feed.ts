@@ -50,6 +50,8 @@ const finalCodes: ReadonlySet<number> = new Set([3, 7, 11, 12]);
 export class ChangeFeed {
   readonly target: WatchTarget;
   readonly recent = new RecentChanges(limits);
+  /** The latest revision that the store is known to have reached. */
+  readonly storeRevision = state(0);
   readonly #source: Pick<Api, 'stream'>;
   readonly #state = state<FeedState>({ kind: 'connecting' });
   /** Changes when there is something new to draw. */
@@ -173,6 +175,7 @@ export class ChangeFeed {
       return true;
     }
     const revision = numberOf(header.revision);
+    this.storeRevision.value = revision;
     if (response.created === true) {
       this.#liveFrom ??= revision + 1;
       this.#next ??= revision + 1;

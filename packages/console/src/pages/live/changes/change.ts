@@ -1,6 +1,7 @@
 import { printable } from '@quorate/text/printable';
 import { bytesOf, idOf, numberOf } from '../../../api/json-values.ts';
 import { method } from '../../../api/method.ts';
+import { shownKey } from '../../data/store/key.ts';
 
 /** A change of a key, as the list shows it. */
 export type Change = {
@@ -10,7 +11,6 @@ export type Change = {
   readonly keyBase64: string;
   /** The beginning of the new value. */
   readonly preview: string;
-  readonly valueBytes: number;
   /** Whether a put has created the key. */
   readonly isNew: boolean;
   /** The lease of the key, in hexadecimal; of a deleted key, the one that it had. Null if there is none. */
@@ -59,10 +59,9 @@ export function changeOf({ type, kv, prev_kv }: JsonEvent, arrivedMs: number | n
   return {
     kind: type === 'DELETE' ? 'delete' : 'put',
     revision: numberOf(kv.mod_revision),
-    key: printable(bytesOf(kv.key)),
+    key: shownKey(atob(kv.key)),
     keyBase64: kv.key,
     preview: previewOf(value),
-    valueBytes: (value.length / 4) * 3 - (value.endsWith('==') ? 2 : value.endsWith('=') ? 1 : 0),
     isNew: kv.version === '1',
     lease: lease === undefined ? null : idOf(lease),
     arrivedMs,

@@ -6,8 +6,8 @@ import { shellCommand } from '../../../components/shell-command.ts';
 import { submitted } from '../../../components/submitted.ts';
 import { type Column, Table } from '../../../components/table.tsx';
 import { counted, formatCount, formatTime } from '../../../components/units.ts';
-import { addressOf } from '../../../navigation/location.ts';
 import { bytesOfKey, typedKey } from '../../data/store/key.ts';
+import { liveAddress } from '../live-address.ts';
 import type { Change } from './change.ts';
 import { ChangeDetails } from './change-details.tsx';
 import type { ChangeFeed } from './change-feed.ts';
@@ -16,6 +16,8 @@ import { LeaseEnds } from './lease-ends.ts';
 import type { ChangeFilter } from './recent-changes.ts';
 
 type ChangesViewProps = { readonly api: Api; readonly feed: ChangeFeed };
+
+const unfiltered = { title: 'A similar command, without the filter of keys' };
 
 /** The changes of keys as they happen. */
 export function ChangesView({ api, feed }: ChangesViewProps) {
@@ -32,7 +34,7 @@ export function ChangesView({ api, feed }: ChangesViewProps) {
     <>
       <TargetForm key={JSON.stringify(feed.target)} feed={feed} />
       <div class="toolbar">
-        <FeedStatus feed={feed} />
+        <FeedStatus api={api} feed={feed} />
         <span class="muted">
           {counted(seen, 'change')}
           {unsearched > 0 && `, the oldest ${formatCount(unsearched)} are no longer kept`}
@@ -59,7 +61,7 @@ export function ChangesView({ api, feed }: ChangesViewProps) {
         keyOf={({ revision, keyBase64, kind }) => `${revision} ${keyBase64} ${kind}`}
         empty={seen > 0 ? 'No change that is kept passes the filter.' : 'Changes appear here as they happen.'}
       />
-      <CommandBlock command={commandFor(feed)} />
+      <CommandBlock command={commandFor(feed)} {...(recent.filter.text !== '' && unfiltered)} />
       {selected !== null && <ChangeDetails api={api} change={selected} onClose={() => select(null)} />}
     </>
   );
@@ -107,7 +109,7 @@ function TargetForm({ feed }: { readonly feed: ChangeFeed }) {
     const { prefix = '', from = '' } = Object.fromEntries(new FormData(form)) as Record<string, string>;
     // The same target leaves the address as it is.
     if (feed.state.kind === 'failed') feed.start();
-    location.hash = addressOf('live', { ...(prefix !== '' && { prefix }), ...(from !== '' && { from }) });
+    location.hash = liveAddress({ prefix, from: from || null });
   };
   return (
     <form class="toolbar target" onSubmit={submitted(watch)}>

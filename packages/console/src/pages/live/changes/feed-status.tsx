@@ -1,6 +1,11 @@
+import type { Api } from '../../../api/api.ts';
+import { usePolled } from '../../../api/use-polled.ts';
 import { Button } from '../../../components/button.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { addressOf } from '../../../navigation/location.ts';
+import { typedKey } from '../../data/store/key.ts';
+import { singleKey } from '../../data/store/key-range.ts';
+import { KeyStore } from '../../data/store/key-store.ts';
+import { liveAddress } from '../live-address.ts';
 import type { ChangeFeed, FeedState } from './change-feed.ts';
 
 const texts: Readonly<Record<FeedState['kind'], string>> = {
@@ -13,8 +18,17 @@ const texts: Readonly<Record<FeedState['kind'], string>> = {
 };
 
 /** Says whether changes arrive, and lets the user pause. */
-export function FeedStatus({ feed }: { readonly feed: ChangeFeed }) {
+export function FeedStatus({ api, feed }: { readonly api: Api; readonly feed: ChangeFeed }) {
   const { kind } = feed.state;
+  const { storeRevision, target } = feed;
+  const isWaiting = kind === 'watching' && storeRevision.value + 1 < (target.fromRevision ?? 0);
+  // The watch does not report the changes that bring its start nearer.
+  const refresh = async (signal: AbortSignal): Promise<void> => {
+    const key = singleKey(typedKey(target.prefix) || '\0');
+    if (isWaiting) storeRevision.value = (await new KeyStore(api).count(key, signal)).revision;
+  };
+  const { error } = usePolled(refresh, 1_000, [feed, isWaiting]);
+  const now = error === null ? storeRevision.value : `unknown (${error.message})`;
   const isPaused = kind === 'paused';
   const isOver = kind === 'compacted' || kind === 'failed';
   return (
@@ -24,8 +38,8 @@ export function FeedStatus({ feed }: { readonly feed: ChangeFeed }) {
           {isPaused ? 'Continue' : 'Pause'}
         </Button>
       )}
-      <strong class={`feed ${kind}`} role="status">
-        {texts[kind]}
+      <strong class={`feed ${isWaiting ? 'waiting' : kind}`} role="status">
+        {isWaiting ? `Waiting for revision ${target.fromRevision}; the current one is ${now}` : texts[kind]}
       </strong>
     </>
   );
@@ -33,7 +47,7 @@ export function FeedStatus({ feed }: { readonly feed: ChangeFeed }) {
 
 /** Explains what a user might wonder about: whether changes are missing, and why none arrive. */
 export function FeedMessage({ feed }: { readonly feed: ChangeFeed }) {
-  const { state, target, nextRevision } = feed;
+  const { state, nextRevision } = feed;
   switch (state.kind) {
     case 'connecting':
       return null;
@@ -53,20 +67,18 @@ export function FeedMessage({ feed }: { readonly feed: ChangeFeed }) {
         </p>
       );
     case 'paused':
-      return <p class="muted">Nothing will be missing: the watch goes on from revision {nextRevision}.</p>;
+      return nextRevision !== null && <p class="muted">The watch will go on from revision {nextRevision}.</p>;
     case 'failed':
       return <Notice title="Cannot watch these keys" error={state.error} />;
-    case 'compacted': {
-      const query = { ...(target.prefix !== '' && { prefix: target.prefix }), from: String(state.oldest) };
+    case 'compacted':
       return (
         <div class="notice" role="alert">
           <strong>The next changes are gone</strong>
           <p>
             The history before revision {state.oldest} was compacted.{' '}
-            <a href={addressOf('live', query)}>Watch from revision {state.oldest}</a>
+            <a href={liveAddress({ from: String(state.oldest) })}>Watch from revision {state.oldest}</a>
           </p>
         </div>
       );
-    }
   }
 }

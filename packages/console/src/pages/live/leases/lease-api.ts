@@ -1,7 +1,7 @@
-import { printable } from '@quorate/text/printable';
 import type { Api } from '../../../api/api.ts';
-import { bytesOf, idOf, numberOf } from '../../../api/json-values.ts';
+import { idOf, numberOf } from '../../../api/json-values.ts';
 import { method } from '../../../api/method.ts';
+import { type Key, shownKey } from '../../data/store/key.ts';
 
 export type Lease = {
   /** In hexadecimal, as in commands. */
@@ -11,9 +11,7 @@ export type Lease = {
   readonly endsMs: number;
   readonly keyCount: number;
   /** Some of its keys: those that the user may read. */
-  readonly keys: readonly string[];
-  /** The same keys, with a character for each byte. */
-  readonly rawKeys: readonly string[];
+  readonly keys: readonly Key[];
 };
 
 export type LeaseList = { readonly total: number; readonly leases: readonly Lease[] };
@@ -47,8 +45,7 @@ export async function readLeases(api: Api, limit: number, signal?: AbortSignal):
       ttlSeconds: numberOf(granted_ttl),
       endsMs: nowMs + numberOf(remaining_ms),
       keyCount: numberOf(key_count),
-      rawKeys: (keys ?? []).map((key) => atob(key)),
-      keys: keys.map((key) => printable(bytesOf(key))),
+      keys: keys.map((key) => atob(key)),
     })),
   };
 }
@@ -60,7 +57,7 @@ export async function readKeysOf(
   signal?: AbortSignal,
 ): Promise<readonly string[] | null> {
   const { TTL, keys = [] } = await api.call(timeToLive, { ID: decimal(lease), keys: true }, signal);
-  return TTL === '-1' ? null : keys.map((key) => printable(bytesOf(key)));
+  return TTL === '-1' ? null : keys.map((key) => shownKey(atob(key)));
 }
 
 /** When the lease ends by the browser's clock. 0 if it has ended. */

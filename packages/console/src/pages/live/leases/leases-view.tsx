@@ -8,6 +8,7 @@ import { Notice } from '../../../components/notice.tsx';
 import { type Column, Table } from '../../../components/table.tsx';
 import { counted } from '../../../components/units.ts';
 import { useNow } from '../../../components/use-now.ts';
+import { shownKey } from '../../data/store/key.ts';
 import { durationText } from '../time-left.ts';
 import { LeaseDetails } from './lease-details.tsx';
 import { type Lease, readLeases } from './lease-api.ts';
@@ -84,8 +85,8 @@ function columnsFor(
     { title: 'Granted', cell: ({ ttlSeconds }) => durationText(ttlSeconds * 1_000), isNumber: true },
     {
       title: 'Actions',
-      cell: ({ id, rawKeys, keyCount }) =>
-        rawKeys.every(may.writeKey) &&
+      cell: ({ id, keys, keyCount }) =>
+        keys.every(may.writeKey) &&
         (keyCount === 0 || may.writeSome()) && <Button onClick={() => revoke(id)}>Revoke</Button>,
     },
   ];
@@ -98,7 +99,7 @@ function Keys({ lease: { keys, keyCount } }: { readonly lease: Lease }) {
     return <span class="muted">{keyCount === 0 ? 'none' : counted(keyCount, 'key')}</span>;
   return (
     <span class="some">
-      <code class="preview">{first}</code>
+      <code class="preview">{shownKey(first)}</code>
       {keyCount > 1 && <span class="muted">and {(keyCount - 1).toLocaleString('en')} more</span>}
     </span>
   );

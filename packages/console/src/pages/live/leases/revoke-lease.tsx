@@ -89,6 +89,7 @@ export function RevokeLease(props: RevokeLeaseProps) {
       isDangerous
       isReady={difference === null && (seen.value !== null || seen.error !== null)}
       command={`quorate lease revoke ${lease}`}
+      isCommandUnguarded
       onConfirm={revoke}
     />
   );

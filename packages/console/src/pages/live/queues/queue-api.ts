@@ -1,4 +1,4 @@
-import { decodeStrictly, printable } from '@quorate/text/printable';
+import { printable } from '@quorate/text/printable';
 import type { Api } from '../../../api/api.ts';
 import { bytesOf, idOf, numberOf } from '../../../api/json-values.ts';
 import { method } from '../../../api/method.ts';
@@ -46,7 +46,7 @@ export async function readQueues(api: Api, limit: number, signal?: AbortSignal):
   return {
     total: numberOf(total),
     queues: queues.map(({ name, length, places = [] }) => ({
-      name: nameOf(bytesOf(name)),
+      name: shownName(bytesOf(name)),
       nameBytes: bytesOf(name),
       length: numberOf(length),
       places: places.map(({ value, lease, create_revision, remaining_ms }) => ({
@@ -57,9 +57,4 @@ export async function readQueues(api: Api, limit: number, signal?: AbortSignal):
       })),
     })),
   };
-}
-
-function nameOf(bytes: Uint8Array): string {
-  const text = decodeStrictly(bytes);
-  return text === null ? printable(bytes).replaceAll(' ', '\\x20') : shownName(text);
 }
