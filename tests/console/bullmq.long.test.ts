@@ -110,12 +110,49 @@ describe("BullMQ's queues in the console", { skip: noBrowser }, () => {
     await capture(page, 'bullmq-list');
     await page.getByRole('link', { name }).click();
     await expectRows(page, 'Latest failures', [
-      `b/<b> job TIME ${markup} ${longWord}`,
-      'a job TIME The mail server refused the address',
+      `b/<b> job TIME ${markup} ${longWord} Stack trace`,
+      'a job TIME The mail server refused the address Stack trace',
     ]);
     assert.doesNotMatch(await page.content(), /secret-/);
     assert.equal(await page.locator('main img').count(), 0);
     await capture(page, 'bullmq-failures');
+    await page.close();
+  });
+
+  test('looks up a job by its id, and shows its stack trace as text', async () => {
+    await using member = await open('lookup');
+    await using stack = new AsyncDisposableStack();
+    const options = useBackend(member);
+    const queue = stack.adopt(new Queue('mail', options), async (each) => each.close());
+    const worker = stack.adopt(new Worker('mail', null, options), async (each) => each.close());
+    // The oldest failure also comes first if several have the same time.
+    for (const jobId of ['a/é%2F', ...Array.from({ length: 20 }, (_, index) => `later${index}`)]) {
+      await queue.add('send', 'secret-data', { jobId });
+      await failNext(worker, markup);
+    }
+    await queue.add('send', 'secret-data', { jobId: 'new' });
+    const page = await visit(member, `${list}&queue=bull:mail`);
+    const lookUp = async (id: string, row: string): Promise<void> => {
+      await page.getByLabel('Id of a job').fill(id);
+      await page.getByRole('button', { name: 'Show' }).click();
+      await expectRows(page, 'Job', [row]);
+    };
+    await page.getByText('These are the latest 20.').waitFor();
+    assert.equal(await region(page, 'Latest failures').getByText('a/é').count(), 0);
+    await lookUp('new', 'new send waiting');
+    await worker.getNextJob('secret-token');
+    await expectRows(page, 'Job', ['new send active']);
+    await lookUp('a', 'No job has this id.');
+    await lookUp('a/é%2F', `a/é%2F send failed on TIME ${markup} Stack trace`);
+    await region(page, 'Job').getByText('Stack trace').click();
+    assert.match(await region(page, 'Job').innerText(), /Error: <img.*\n +at failNext /);
+    assert.doesNotMatch(await page.content(), /secret-/);
+    assert.equal(await page.locator('main img').count(), 0);
+    await capture(page, 'bullmq-job');
+    await page.getByRole('link', { name: 'All queues' }).click();
+    await page.getByRole('link', { name: 'mail' }).click();
+    await page.getByText('These are the latest 20.').waitFor();
+    assert.equal(await page.getByLabel('Id of a job').inputValue(), '');
     await page.close();
   });
 

@@ -1,14 +1,15 @@
 import type { Api } from '../../../api/api.ts';
 import { bytesOf, numberOf } from '../../../api/json-values.ts';
-import { method } from '../../../api/method.ts';
 import type { Key } from '../../data/store/key.ts';
 import { prefixRange, singleKey, wireRange } from '../../data/store/key-range.ts';
-import { KeyStore, type RawEntry } from '../../data/store/key-store.ts';
+import { KeyStore } from '../../data/store/key-store.ts';
+import { readRanges } from '../read-ranges.ts';
 import {
   clientsFolder,
   givenName,
   indexes,
   isWorker,
+  jobKey,
   keysOfJob,
   layoutVersion,
   metaKey,
@@ -48,18 +49,12 @@ export type Failure = {
   readonly name: string | null;
   readonly timeMs: number | null;
   readonly reason: string | null;
+  readonly state: State | undefined;
+  /** The stack traces of its failed attempts, oldest first. */
+  readonly traces: readonly string[];
 };
 
-type Range = { readonly kvs?: readonly RawEntry[]; readonly count?: string; readonly more?: boolean };
 type Fields = Readonly<Record<string, unknown>>;
-
-const txn = method<
-  { readonly success: readonly { readonly request_range: object }[] },
-  {
-    readonly header?: { readonly revision?: string };
-    readonly responses?: readonly { readonly response_range?: Range }[];
-  }
->('kv/txn', { onlyReads: true });
 
 /** Finds the first queues below `prefix`, among the keys that begin with `within`. A queue may lack `meta`, so this lists folders. */
 export async function findQueues(
@@ -164,24 +159,26 @@ function problemOfMeta(meta: Fields | null): string | null {
     : null;
 }
 
-/** The latest failures of a queue, newest first. Reads only those that are not among the `earlier`, because a job's data may be large. */
+/**
+ * The latest failures of a queue, newest first; with an `id`, that job in any state.
+ * Reads only those that are not among the `earlier`, because a job's data may be large.
+ */
 export async function readFailures(
   api: Api,
   { folder }: JobQueue,
+  id: Key | null,
   earlier: readonly Failure[],
   signal: AbortSignal,
 ) {
   const latest = { limit: failuresMax, keys_only: true, sort_order: 'DESCEND' };
-  const { ranges, revision } = await readRanges(
-    api,
-    [{ ...under(folder + indexes.failed), ...latest }],
-    signal,
-  );
+  const entries = id === null ? under(folder + indexes.failed) : wireRange(singleKey(folder + jobKey(id)));
+  const { ranges, revision } = await readRanges(api, [{ ...entries, ...latest }], signal);
   const read = async (key: Key) => (await new KeyStore(api).read(folder + key, revision, signal))?.value;
   return mapConcurrently(ranges[0]?.kvs ?? [], async ({ key, mod_revision }): Promise<Failure> => {
     const version = `${key} ${mod_revision}`;
     const known = earlier.find((each) => each.version === version);
-    if (known !== undefined) return known;
+    // A job's own key does not change with its status.
+    if (known !== undefined && id === null) return known;
     const keys = keysOfJob(atob(key));
     const job = parse(await read(keys.job));
     // Until its first change, a job has its status in its own key.
@@ -194,28 +191,21 @@ export async function readFailures(
       name: typeof name === 'string' ? name : null,
       timeMs: timeOf(status?.['finishedOn']),
       reason: status === null ? null : reasonOf(status),
+      state: states.find((state) => state === status?.['state']),
+      traces: [status?.['stacktrace']].flat().filter((trace) => typeof trace === 'string'),
     };
   });
 }
 
-/** BullMQ's reason is the error's message. Without one, the stack trace tells the kind of error and where it was thrown. */
-function reasonOf({ failedReason, stacktrace }: Fields): string | null {
+/** BullMQ's reason is the error's message. A job that has never failed has none. */
+function reasonOf({ failedReason, state = 'failed' }: Fields): string | null {
   const reason = failedReason ?? '';
   if (typeof reason !== 'string') return null;
-  if (reason.trim() !== '') return reason;
-  const trace: unknown = Array.isArray(stacktrace) ? stacktrace.at(-1) : null;
-  return `The error has no message.${typeof trace === 'string' ? ` The latest stack trace:\n${trace}` : ''}`;
+  return reason.trim() === '' && state === 'failed' ? 'The error has no message.' : reason;
 }
 
 function under(prefix: Key) {
   return wireRange(prefixRange(prefix));
-}
-
-/** Reads several ranges at one revision. */
-async function readRanges(api: Api, requests: readonly object[], signal: AbortSignal) {
-  const success = requests.map((request_range) => ({ request_range }));
-  const { header, responses = [] } = await api.call(txn, { success }, signal);
-  return { ranges: responses.map((each) => each.response_range), revision: numberOf(header?.revision) };
 }
 
 async function mapConcurrently<Item, Result>(items: readonly Item[], read: (item: Item) => Promise<Result>) {

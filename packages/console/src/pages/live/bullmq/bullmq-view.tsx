@@ -10,6 +10,7 @@ import { formatCount } from '../../../components/units.ts';
 import { typedKey } from '../../data/store/key.ts';
 import { prefixRange } from '../../data/store/key-range.ts';
 import type { PageProps } from '../../page.ts';
+import { liveAddress } from '../live-address.ts';
 import { durationText } from '../time-left.ts';
 import {
   type Failure,
@@ -35,30 +36,30 @@ type Reading = {
   readonly failures: readonly Failure[] | null;
 };
 
-/** BullMQ's queues, or the queue that the address names, with its latest failures. */
+/** BullMQ's queues, or the queue that the address names, with its latest failures or one job. */
 export function BullmqView({ api, query }: PageProps) {
   const prefix = queuePrefix();
   const chosen = query.get('queue');
-  const choosePrefix = (form: HTMLFormElement): void => {
-    location.hash = addressOfQueues((new FormData(form).get('prefix') as string) || defaultQueuePrefix);
+  const job = query.get('job');
+  const isList = chosen === null;
+  const submit = (form: HTMLFormElement): void => {
+    const text = new FormData(form).get('text') as string;
+    location.hash = isList ? addressOfQueues(text || defaultQueuePrefix) : liveAddress({ job: text || null });
   };
+  const text = isList ? prefix : (job ?? '');
+  const key = JSON.stringify([prefix, chosen, job]);
   return (
     <div class="bullmq">
-      {chosen === null ? (
-        <form key={prefix} class="toolbar target" onSubmit={submitted(choosePrefix)}>
-          <label class="wide">
-            Prefix of BullMQ's keys
-            <input name="prefix" defaultValue={prefix} spellcheck={false} autocapitalize="off" />
-          </label>
-          <Button type="submit">Show</Button>
-        </form>
-      ) : (
-        <p>
-          <a href={addressOfQueues(prefix)}>All queues</a>
-        </p>
-      )}
+      {!isList && <a href={addressOfQueues(prefix)}>All queues</a>}
+      <form key={`form ${key}`} class="toolbar target" onSubmit={submitted(submit)}>
+        <label class="wide">
+          {isList ? "Prefix of BullMQ's keys" : 'Id of a job, or nothing for the latest failures'}
+          <input name="text" defaultValue={text} spellcheck={false} autocapitalize="off" />
+        </label>
+        <Button type="submit">Show</Button>
+      </form>
       {may.read(prefixRange(typedKey(prefix))) ? (
-        <Queues key={JSON.stringify([prefix, chosen])} api={api} prefix={prefix} chosen={chosen} />
+        <Queues key={key} api={api} prefix={prefix} chosen={chosen} job={job} />
       ) : (
         <p class="muted">You may not read all keys with this prefix.</p>
       )}
@@ -66,9 +67,16 @@ export function BullmqView({ api, query }: PageProps) {
   );
 }
 
-type QueuesProps = { readonly api: Api; readonly prefix: string; readonly chosen: string | null };
+type QueuesProps = {
+  readonly api: Api;
+  readonly prefix: string;
+  readonly chosen: string | null;
+  readonly job: string | null;
+};
 
-function Queues({ api, prefix, chosen }: QueuesProps) {
+function Queues({ api, prefix, chosen, job }: QueuesProps) {
+  const id = job === null ? null : typedKey(job);
+  const title = job === null ? 'Latest failures' : 'Job';
   const read = async (signal: AbortSignal, earlier: Reading | null): Promise<Reading> => {
     const within = typedKey(prefix) + (chosen === null ? '' : `${typedKey(chosen)}/`);
     const { queues, isComplete } = await findQueues(api, typedKey(prefix), within, signal);
@@ -77,7 +85,9 @@ function Queues({ api, prefix, chosen }: QueuesProps) {
     const summaries = await readSummaries(api, named, earlier?.summaries ?? [], signal);
     const shown = chosen === null ? undefined : summaries[0];
     const failures =
-      shown?.counts === undefined ? null : await readFailures(api, shown, earlier?.failures ?? [], signal);
+      shown?.counts === undefined
+        ? null
+        : await readFailures(api, shown, id, earlier?.failures ?? [], signal);
     return { summaries, isComplete, failures };
   };
   const { value, error } = usePaced(read, intervalMs, []);
@@ -99,12 +109,13 @@ function Queues({ api, prefix, chosen }: QueuesProps) {
       )}
       {value?.failures && (
         <div class="failures">
-          <h2>Latest failures</h2>
+          <h2>{title}</h2>
           <Table
-            caption="Latest failures"
-            columns={failureColumns}
+            caption={title}
+            columns={job === null ? failureColumns : failureColumns.with(2, stateColumn)}
             rows={value.failures}
             keyOf={({ id }) => id}
+            empty={job === null ? 'None' : 'No job has this id.'}
           />
           {value.failures.length === failuresMax && <p class="muted">These are the latest {failuresMax}.</p>}
         </div>
@@ -160,22 +171,36 @@ const failureColumns: readonly Column<Failure>[] = [
   },
   { title: 'Name', cell: ({ name }) => name !== null && <Name text={name} /> },
   { title: 'Failed at', cell: ({ timeMs }) => timeMs !== null && <time>{dateText(timeMs)}</time> },
-  {
-    title: 'Reason',
-    cell: ({ reason }) => {
-      if (reason === null) return <span class="deleted">The job's status is damaged.</span>;
-      if (reason.length <= reasonMaxLength) return reason;
-      return (
-        <details>
-          <summary>
-            <span>{reason.slice(0, summaryLength)}… </span>The whole reason
-          </summary>
-          {reason}
-        </details>
-      );
-    },
-  },
+  { title: 'Reason', cell: ({ reason, traces }) => [reasonText(reason), tracesText(traces)] },
 ];
+
+const stateColumn: Column<Failure> = {
+  title: 'State',
+  cell: ({ state = 'unknown', timeMs }) => (timeMs === null ? state : `${state} on ${dateText(timeMs)}`),
+};
+
+function reasonText(reason: string | null) {
+  if (reason === null) return <span class="deleted">The job's status is damaged.</span>;
+  if (reason.length <= reasonMaxLength) return reason;
+  return (
+    <details>
+      <summary>
+        <span>{reason.slice(0, summaryLength)}… </span>The whole reason
+      </summary>
+      {reason}
+    </details>
+  );
+}
+
+function tracesText(traces: readonly string[]) {
+  if (traces.length === 0) return null;
+  return (
+    <details>
+      <summary>Stack trace</summary>
+      <code>{traces.toReversed().join('\n\nAn earlier attempt:\n')}</code>
+    </details>
+  );
+}
 
 function dateText(timeMs: number): string {
   return new Date(timeMs).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'medium' });

@@ -28,6 +28,11 @@ export function keysOfJob(entry: Key): { readonly job: Key; readonly status: Key
   return { job: `job/${id}`, status: `status/${id}` };
 }
 
+/** The key of the job with this id. */
+export function jobKey(id: Key): Key {
+  return `job/${id.replaceAll('%', '%25').replaceAll('/', '%2F')}`;
+}
+
 /** The unescaped text in the last segment of a key, such as the job id of an index entry. */
 export function nameIn(key: Key): string {
   const escaped = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytesOfKey(lastSegment(key)));
