@@ -1,7 +1,9 @@
 import { Cron } from 'croner';
 import type { Api } from '../../../api/api.ts';
 import { bytesOf } from '../../../api/json-values.ts';
-import { method } from '../../../api/method.ts';
+import { may } from '../../../api/rights.ts';
+import type { RawEntry } from '../../data/store/key-store.ts';
+import { readRanges } from '../read-ranges.ts';
 
 /** A job that processes have scheduled. docs/internals/jobs.md explains its keys. */
 export type Job = {
@@ -31,20 +33,6 @@ export type JobRun = {
   readonly errorDetails?: string;
 };
 
-type JsonEntry = { readonly key: string; readonly value?: string; readonly mod_revision?: string };
-type Range = {
-  readonly key: string;
-  readonly range_end?: string;
-  readonly limit?: number;
-  readonly keys_only?: boolean;
-  readonly sort_order?: 'DESCEND';
-};
-
-const transaction = method<
-  { readonly success: readonly { readonly request_range: Range }[] },
-  { readonly responses: readonly { readonly response_range: { readonly kvs?: readonly JsonEntry[] } }[] }
->('kv/txn', { onlyReads: true });
-
 const prefix = 'schedule/';
 /** The first text after all that begin with the prefix. */
 const end = 'schedule0';
@@ -54,6 +42,10 @@ const jobsPerRequest = 25;
 /** What a user must be permitted to read to see the jobs outside all namespaces. */
 export const jobKeys = { start: prefix, end };
 
+export function mayRun({ path }: Job): boolean {
+  return may.write({ start: `${path}/`, end: `${path}0` });
+}
+
 /** How the latest run has ended. Null if there is none, or it still runs. */
 export function endOf({ runningOn, latestRun }: Job): JobRun['state'] | null {
   if (latestRun === null || runningOn !== null) return null;
@@ -62,23 +54,17 @@ export function endOf({ runningOn, latestRun }: Job): JobRun['state'] | null {
 }
 
 /** The first entry of each range, all at one revision. */
-export async function readFirsts(
-  api: Api,
-  ranges: readonly Range[],
-  signal?: AbortSignal,
-): Promise<readonly (JsonEntry | undefined)[]> {
-  const success = ranges.map((request_range) => ({ request_range }));
-  const { responses } = await api.call(transaction, { success }, signal);
-  return responses.map(({ response_range }) => response_range.kvs?.[0]);
+export async function readFirsts(api: Api, requests: readonly object[], signal?: AbortSignal) {
+  return (await readRanges(api, requests, signal)).ranges.map((range) => range?.kvs?.[0]);
 }
 
 /** The range of the latest runs of a job, the latest first. */
-export function latestRuns(path: string, limit: number): Range {
+export function latestRuns(path: string, limit: number) {
   return { key: btoa(`${path}/runs/`), range_end: btoa(`${path}/runs0`), limit, sort_order: 'DESCEND' };
 }
 
 /** The ranges whose first entries are the definition of a job, its current run and its latest run. */
-function stateOf(path: string): readonly Range[] {
+function stateOf(path: string): readonly object[] {
   return [{ key: btoa(`${path}/job`) }, { key: btoa(`${path}/running`) }, latestRuns(path, 1)];
 }
 
@@ -102,7 +88,7 @@ export async function readFoundJobs(
 
 /** Reads the first jobs outside all namespaces, by name. Each takes one request, however long its history is. */
 export async function readJobs(api: Api, signal?: AbortSignal): Promise<readonly Job[]> {
-  const read = async (...ranges: readonly Range[]) => readFirsts(api, ranges, signal);
+  const read = async (...ranges: readonly object[]) => readFirsts(api, ranges, signal);
   const jobs: Job[] = [];
   let [next] = await read(firstFrom(prefix));
   while (next !== undefined && jobs.length < listedMax) {
@@ -117,9 +103,8 @@ export async function readJobs(api: Api, signal?: AbortSignal): Promise<readonly
 
 /** The latest runs of a job, the latest first. Leaves out what somebody else has written among them. */
 export async function readRuns(api: Api, path: string, signal?: AbortSignal): Promise<readonly JobRun[]> {
-  const success = [{ request_range: latestRuns(path, listedMax) }];
-  const { responses } = await api.call(transaction, { success }, signal);
-  return (responses[0]?.response_range.kvs ?? []).flatMap((entry) => {
+  const { ranges } = await readRanges(api, [latestRuns(path, listedMax)], signal);
+  return (ranges[0]?.kvs ?? []).flatMap((entry) => {
     try {
       const run = jsonOf<JobRun>(entry);
       return typeof run.startedAt === 'string' ? [run] : [];
@@ -129,16 +114,16 @@ export async function readRuns(api: Api, path: string, signal?: AbortSignal): Pr
   });
 }
 
-function firstFrom(key: string): Range {
+function firstFrom(key: string) {
   return { key: btoa(key), range_end: btoa(end), limit: 1, keys_only: true };
 }
 
 /** Empty if somebody else has written these keys, so that they are no job. */
 function jobOf(
   path: string,
-  job: JsonEntry,
-  running: JsonEntry | undefined,
-  latest: JsonEntry | undefined,
+  job: RawEntry,
+  running: RawEntry | undefined,
+  latest: RawEntry | undefined,
 ): readonly Job[] {
   try {
     const { expression, timeZone } = jsonOf<Pick<Job, 'expression' | 'timeZone'>>(job);
@@ -159,7 +144,7 @@ function nextDueOf(expression: string, timezone: string): Date | null {
   return new Cron(expression, { timezone, mode: '5-or-6-parts', fixedTimeRule: 'no-wildcard' }).nextRun();
 }
 
-function jsonOf<Value>({ value }: JsonEntry): Value {
+function jsonOf<Value>({ value }: RawEntry): Value {
   return JSON.parse(textOf(value)) as Value;
 }
 

@@ -8,7 +8,7 @@ import { shellCommand } from '../../../components/shell-command.ts';
 import { type Column, Table } from '../../../components/table.tsx';
 import { formatTime } from '../../../components/units.ts';
 import { durationText } from '../time-left.ts';
-import { type Job, type JobRun, readRuns } from './job-api.ts';
+import { type Job, type JobRun, mayRun, readRuns } from './job-api.ts';
 import { triggerJob } from './trigger-job.ts';
 
 type JobProps = { readonly api: Api; readonly job: Job };
@@ -72,13 +72,9 @@ function titleOf({ name, namespace }: Job): string {
 }
 
 function commandOf(verb: string, { name, namespace }: Job): string {
-  return shellCommand([
-    'quorate',
-    'jobs',
-    verb,
-    name,
-    ...(namespace === '' ? [] : ['--namespace', namespace]),
-  ]);
+  // Without the option, `run` would start a namesake in any namespace once this job is deleted.
+  const option = verb === 'run' || namespace !== '' ? ['--namespace', namespace] : [];
+  return shellCommand(['quorate', 'jobs', verb, name, ...option]);
 }
 
 function tookOf({ startedAt, endedAt }: JobRun): string {
@@ -88,17 +84,18 @@ function tookOf({ startedAt, endedAt }: JobRun): string {
 }
 
 type RunNowProps = JobProps & {
-  readonly isListed: boolean;
+  readonly listed: readonly Job[];
   /** `news` is in the past tense, so that it stays true. */
   readonly onAsked: (news: string) => void;
   readonly onClose: () => void;
 };
 
 /** Asks whether a process is to run the job. */
-export function RunNow({ api, job, isListed, onAsked, onClose }: RunNowProps) {
+export function RunNow({ api, job, listed, onAsked, onClose }: RunNowProps) {
   const name = titleOf(job);
   const run = async (): Promise<void> => {
-    const outcome = await triggerJob(api, job.path);
+    const trimmable = listed.filter((each) => each.namespace === job.namespace && mayRun(each));
+    const outcome = await triggerJob(api, job.path, trimmable);
     const time = formatTime(Date.now());
     const news = {
       started: `${name} was started at ${time}.`,
@@ -113,7 +110,7 @@ export function RunNow({ api, job, isListed, onAsked, onClose }: RunNowProps) {
       consequence={
         <>
           <p>One process runs it once, after the present run if there is one. The schedule stays.</p>
-          {!isListed && (
+          {!listed.some(({ path }) => path === job.path) && (
             <p class="notice" role="alert">
               The job is no longer in the list.
             </p>

@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks';
 import type { Api } from '../../../api/api.ts';
-import { may } from '../../../api/rights.ts';
 import { Button } from '../../../components/button.tsx';
 import { CommandBlock } from '../../../components/command-block.tsx';
 import { Name } from '../../../components/name.tsx';
@@ -8,7 +7,7 @@ import { Notice } from '../../../components/notice.tsx';
 import { type Column, Table } from '../../../components/table.tsx';
 import { useNow } from '../../../components/use-now.ts';
 import { durationText } from '../time-left.ts';
-import { endOf, type Job, listedMax } from './job-api.ts';
+import { endOf, type Job, listedMax, mayRun } from './job-api.ts';
 import { JobHistory, RunNow } from './job-details.tsx';
 import { useJobs } from './use-jobs.ts';
 
@@ -37,10 +36,7 @@ export function JobsView({ api }: { readonly api: Api }) {
   };
   const actions: Column<Job> = {
     title: 'Actions',
-    cell: (job) =>
-      may.write({ start: `${job.path}/`, end: `${job.path}0` }) && (
-        <Button onClick={() => ask(job)}>Run now</Button>
-      ),
+    cell: (job) => mayRun(job) && <Button onClick={() => ask(job)}>Run now</Button>,
   };
   const nowMs = useNow();
   return (
@@ -58,7 +54,7 @@ export function JobsView({ api }: { readonly api: Api }) {
             columns={[
               ...(paths.length > 0 ? [namespaces] : []),
               ...columnsFor(nowMs, choose),
-              ...(value.some(({ path }) => may.writeKey(`${path}/requested`)) ? [actions] : []),
+              ...(value.some(mayRun) ? [actions] : []),
             ]}
             rows={value}
             keyOf={({ path }) => path}
@@ -77,7 +73,7 @@ export function JobsView({ api }: { readonly api: Api }) {
         <RunNow
           api={api}
           job={asking}
-          isListed={value?.some(({ path }) => path === asking.path) === true}
+          listed={value ?? []}
           onAsked={(text) => onAsked(asking, text)}
           onClose={() => ask(null)}
         />
