@@ -8,6 +8,7 @@ import { TemporaryDirectory } from '../system/harness/temporary-directory.ts';
 import { ConsoleBrowser } from './harness/console-browser.ts';
 
 const hour = { ttlSeconds: 3_600 };
+const oldRun = JSON.stringify({ state: 'succeeded', startedAt: new Date(0), endedAt: new Date(0) });
 const phone = { width: 390, height: 800 };
 
 function button(scope: Page | Locator, name: string): Locator {
@@ -61,8 +62,46 @@ describe("the console's search, and the filter and dialogs of Live", { skip: noB
     await page.getByLabel('Only keys that contain').fill('\\x00É');
     for (const key of ['w\0other', 'w\0é']) await member.client.put(key, '');
     await page.getByText('2 changes, 1 hidden by the filter').waitFor();
+    await page.getByText('A similar command, without the filter of keys').waitFor();
     await page.getByLabel('Only keys that contain').fill('');
     await button(page, 'w\\x00other').waitFor();
+  });
+
+  test('the links and forms of one view keep the state of the others', async () => {
+    await member.client.put('shop/bullmq/bull:orders/failed/1/1', '');
+    await using page = await visit('#/live?prefix=kept/&queue-prefix=shop/bullmq/');
+    const link = (name: string) => page.getByRole('link', { name, exact: true });
+    await page.getByRole('status').getByText('Live', { exact: true }).waitFor();
+    const { revision } = await member.client.put('kept/1', '');
+    await button(page, 'kept/1').waitFor();
+    await link('Queues').click();
+    await button(page, 'Show').click();
+    for (const name of ['orders', 'All queues', 'orders']) await link(name).click();
+    await page.getByRole('heading', { name: 'Latest failures' }).waitFor();
+    await link('Changes').click();
+    assert.equal(await page.getByLabel('Keys that begin with').inputValue(), 'kept/');
+    await button(page, 'kept/1').waitFor();
+    await member.client.compact(revision);
+    await page.getByLabel('From revision').fill('1');
+    await button(page, 'Watch').click();
+    await link(`Watch from revision ${revision}`).click();
+    await button(page, 'kept/1').waitFor();
+    await link('Queues').click();
+    await page.getByRole('heading', { name: 'Latest failures' }).waitFor();
+  });
+
+  test('a watch from a future revision waits, until other keys bring the store there', async () => {
+    const { revision } = await member.client.put('elsewhere', '');
+    await using page = await visit(`#/live?prefix=future/&from=${revision + 3}`);
+    const status = page.getByRole('status');
+    for (const current of [revision, revision + 1]) {
+      const text = `Waiting for revision ${revision + 3}; the current one is ${current}`;
+      await status.getByText(text, { exact: true }).waitFor();
+      await member.client.put('elsewhere', '');
+    }
+    await status.getByText('Live', { exact: true }).waitFor();
+    await member.client.put('future/1', '');
+    await button(page, 'future/1').waitFor();
   });
 
   test('Release and Remove take only the place that the user saw', async () => {
@@ -77,6 +116,7 @@ describe("the console's search, and the filter and dialogs of Live", { skip: noB
     const dialog = page.getByRole('dialog');
     await button(page, 'Remove').click();
     await dialog.getByText('1 key will be deleted').waitFor();
+    await dialog.getByText('A similar command, without the check for changes').waitFor();
     await first.release();
     await dialog.getByText('second has become the owner').waitFor();
     assert(await button(dialog, 'Remove').isDisabled());
@@ -96,6 +136,7 @@ describe("the console's search, and the filter and dialogs of Live", { skip: noB
     const dialog = page.getByRole('dialog');
     await button(page.getByRole('row', { name: id.toString(16) }), 'Revoke').click();
     await dialog.getByText('1 key will be deleted').waitFor();
+    await dialog.getByText('A similar command, without the check for changes').waitFor();
     // No poll sees the key before the click.
     const held = Promise.withResolvers<void>();
     await page.route('**/lease/timetolive', async (route) => {
@@ -114,6 +155,16 @@ describe("the console's search, and the filter and dialogs of Live", { skip: noB
     await button(dialog, 'Revoke').click();
     await dialog.waitFor({ state: 'detached' });
     assert.equal(await member.client.get('seen'), null);
+  });
+
+  test('changes and leases show a space at the end of a key', async () => {
+    const { id } = await member.client.createLease(hour);
+    const { revision } = await member.client.put('app/text ', '', { lease: id });
+    await using page = await visit(`#/live?prefix=app/&from=${revision}`);
+    await button(page, 'app/text\\x20').waitFor();
+    await page.getByRole('link', { name: 'Leases' }).click();
+    await button(page.getByRole('row', { name: 'app/text\\x20' }), 'Revoke').click();
+    await page.getByRole('dialog').getByText('app/text\\x20').waitFor();
   });
 
   test('the details of a lease stay after its end', async () => {
@@ -141,12 +192,37 @@ describe("the console's search, and the filter and dialogs of Live", { skip: noB
     await browser.capture(page, 'live-jobs');
     ended.resolve();
     await run.click();
+    await dialog.getByText("quorate jobs run 'report ' --namespace ''").waitFor();
     await job.close();
     await member.client.delete('schedule/report /job');
     await dialog.getByText('The job is no longer in the list.').waitFor();
     await button(dialog, 'Run now').click();
     await dialog.getByText('The job was deleted.').waitFor();
   });
+
+  // A quota of 64 keys has a reserve of 4. One of 12 has none, so old runs of another job must make room.
+  for (const [maxKeys, otherRuns, datesLeft] of [
+    [64, 4, [4, 3, 2, 1]],
+    [12, 6, [6, 5]],
+  ] as const) {
+    test(`Run now starts a job in a prefix that is full at ${maxKeys} keys, as the client does`, async () => {
+      const prefix = `full${maxKeys}/`;
+      const client = member.client.namespace(prefix);
+      await using _job = await client.schedule('clean', '0 0 1 1 *', () => undefined);
+      await (await client.schedule('other', '0 0 1 1 *', () => undefined)).close();
+      for (let run = 1; run <= otherRuns; run += 1)
+        await client.put(`schedule/other/runs/2020-01-0${run}T00:00:00.000Z`, oldRun);
+      for (let keys = 2 + otherRuns; keys < maxKeys; keys += 1) await client.put(`filler/${keys}`, '');
+      await member.client.quotas.set(prefix, { maxKeys });
+      await assert.rejects(client.put('more', ''), { code: 'quota-exceeded' });
+      await using page = await visit('#/live?view=jobs');
+      await button(page.getByRole('row', { name: `${prefix} clean` }), 'Run now').click();
+      await button(page.getByRole('dialog'), 'Run now').click();
+      await page.getByText(`clean in ${prefix} was started`).waitFor();
+      const left = (await client.jobs.runs('other')).map(({ dueAt }) => dueAt.getUTCDate());
+      assert.deepEqual(left, datesLeft);
+    });
+  }
 
   test('a failed BullMQ job shows its name and its whole reason, or what is known without one', async () => {
     const statuses = [
@@ -163,6 +239,8 @@ describe("the console's search, and the filter and dialogs of Live", { skip: noB
     await using page = await visit('#/live?view=queues&queue=bull:mail');
     const row = (id: number) => page.getByRole('row', { name: `\\x20send${id}` });
     await row(2).getByText('The error has no message.', { exact: true }).waitFor();
+    await row(1).getByText('The error has no message.').waitFor();
+    await row(1).getByText('Stack trace').click();
     await row(1).getByText('AggregateError').waitFor();
     await row(0).getByText('The whole reason').click();
     assert.match(await row(0).innerText(), /(long ){200}the end/);
