@@ -31,12 +31,7 @@ export function describePermission(permission: Permission): string {
   const access = accessNames[permission.permType ?? 'READ'];
   const { start, end } = spanOf(permission);
   const prefix = prefixOf({ start, end });
-  if (end === `${start}\0`) return `${access} the key ${shownBound(start)}`;
-  if (prefix !== null) return `${access} ${prefix === '' ? 'all keys' : `the prefix ${shownBound(prefix)}`}`;
-  return `${access} the keys from ${shownBound(start)}${end === null ? '' : ` to before ${shownBound(end)}`}`;
-}
-
-/** A space at either end would not be seen in a sentence. */
-function shownBound(key: string): string {
-  return shownKey(key).replaceAll(/^ | $/g, '\\x20');
+  if (end === `${start}\0`) return `${access} the key ${shownKey(start)}`;
+  if (prefix !== null) return `${access} ${prefix === '' ? 'all keys' : `the prefix ${shownKey(prefix)}`}`;
+  return `${access} the keys from ${shownKey(start)}${end === null ? '' : ` to before ${shownKey(end)}`}`;
 }

@@ -110,6 +110,9 @@ export function RunNow({ api, job, listed, onAsked, onClose }: RunNowProps) {
       consequence={
         <>
           <p>One process runs it once, after the present run if there is one. The schedule stays.</p>
+          <p class="muted">
+            If the store has no room for it, each job of this namespace keeps only its latest two runs.
+          </p>
           {!listed.some(({ path }) => path === job.path) && (
             <p class="notice" role="alert">
               The job is no longer in the list.

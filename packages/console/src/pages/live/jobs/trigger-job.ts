@@ -12,7 +12,6 @@ const transaction = method<
 
 const pollMs = 250;
 const pollsMax = 20;
-const lacksSpace = /exceed the quota of the prefix|database space exceeded/;
 
 /**
  * Does what `client.jobs.trigger` does. Rejects if no process takes the request.
@@ -27,7 +26,7 @@ export async function triggerJob(api: Api, path: string, trimmable: readonly Job
     success: [{ request_put: { ...requested, value: btoa('{}') } }],
   };
   const asked = await api.call(transaction, request).catch(async (error: unknown) => {
-    if (!(error instanceof ApiError && lacksSpace.test(error.message))) throw error;
+    if (!(error instanceof ApiError && error.quotaPrefix !== null)) throw error;
     for (const each of trimmable) await trim(api, each.path);
     return api.call(transaction, request);
   });
