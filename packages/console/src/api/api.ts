@@ -1,4 +1,4 @@
-import { ApiError, mayFollowExecution, QuietStreamError, unavailable } from './api-error.ts';
+import { ApiError, cancelled, mayFollowExecution, QuietStreamError, unavailable } from './api-error.ts';
 import type { Connection, Target } from './connection.ts';
 import { linesOf } from './lines.ts';
 import { type Method, onlyReads } from './method.ts';
@@ -93,7 +93,12 @@ export class Api {
 
   async #send(method: Method<unknown, unknown>, request: unknown, signal: AbortSignal): Promise<Response> {
     for (;;) {
-      if (this.#session.isLoginNeeded && method.isLogin !== true) await this.#session.ready(signal);
+      if (this.#session.isLoginNeeded && method.isLogin !== true) {
+        await this.#session.ready(signal);
+        // Logins were turned off, so nobody has confirmed the change.
+        if (this.#session.token === null && !onlyReads(method))
+          throw new ApiError('the login has ended', cancelled);
+      }
       this.#session.followOtherTabs();
       // From here to the request nothing waits, so the token is never that of another user.
       signal.throwIfAborted();

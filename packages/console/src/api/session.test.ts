@@ -39,6 +39,17 @@ test('changes wait after a token has expired, and go on for the same user', asyn
   assert.deepEqual(tokens, ['old', 'new', 'new']);
 });
 
+test('when logins are turned off, a waiting read goes on, and a waiting change is dropped', async (context) => {
+  const { api, session, tokens } = openPage(context, refuseOld);
+  const change = api.call(put, {});
+  await untilExpired(session);
+  const read = api.call(method('kv/range'), {});
+  session.goOnWithoutLogin();
+  await Promise.all([read, assert.rejects(change, /the login has ended/)]);
+  await api.call(put, {});
+  assert.deepEqual(tokens, ['old', null, null]);
+});
+
 for (const [event, end] of Object.entries({
   'another user': (session: Session) => session.logIn('root', 'new'),
   'a logout, even if the same user comes back': (session: Session) => {

@@ -91,7 +91,7 @@ function PageFrame({ page, ...props }: PageProps & { readonly page: Page }) {
 }
 
 function UserStatus({ session }: Pick<ShellProps, 'session'>) {
-  if (session.user === null || session.isLoginNeeded) return null;
+  if (session.user === null || session.token === null) return null;
   return (
     <>
       <span>
