@@ -46,6 +46,7 @@ export function SearchView({ workspace, options }: SearchViewProps) {
       </div>
       <Notice title="The search has stopped" error={error} />
       <Progress search={search} />
+      {search.isInPrefix && <p class="muted">The folder's own name has this text, which does not count.</p>}
       <ul class="hits">
         {hits.map(({ key, excerpt }) => (
           <li key={key}>

@@ -63,14 +63,17 @@ describe('a search', () => {
     assert.deepEqual(await found(search(store, { text: 'ada', inValues: true })), ['weekly, for Ada']);
     assert.deepEqual(await found(search(store, { text: 'ada' })), []);
     assert.deepEqual(await found(search(store, { text: 'Übers' })), [keyOfText('Übersicht')]);
-    assert.deepEqual(await found(search(store, { text: 's', prefix: 'jobs/' })), [
-      'jobs/scan',
-      'jobs/report',
-    ]);
+    assert.deepEqual(await found(search(store, { text: 's', prefix: 'jobs/' })), ['jobs/scan']);
   });
 
   test('finds a text that begins in the name of the folder', async () => {
     assert.deepEqual(await found(search(store, { text: 's/re', prefix: 'jobs/' })), ['jobs/report']);
+    const isInPrefix = (text: string) => search(store, { text, prefix: 'jobs/' }).isInPrefix;
+    assert.deepEqual(['s/re', 'JOBS', 'jobs/'].map(isInPrefix), [false, true, false]);
+    assert.deepEqual(await found(search(store, { text: 'jobs/', prefix: 'jobs/' })), [
+      'jobs/report',
+      'jobs/scan',
+    ]);
   });
 
   test('reads only the ranges that the user may read', async () => {

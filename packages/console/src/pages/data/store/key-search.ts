@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
 import { overlaps } from '../../../api/permissions.ts';
-import { type Key, typedKey } from './key.ts';
+import { type Key, keyOfText, typedKey } from './key.ts';
 import { intersection, type KeyRange, prefixRange } from './key-range.ts';
 import { type Excerpt, Needle } from './key-search-needle.ts';
 import type { KeyStore, RawEntry } from './key-store.ts';
@@ -53,6 +53,8 @@ export class KeySearch {
   readonly #store: Pick<KeyStore, 'count' | 'stream'>;
   readonly #needle: Needle;
   readonly #state = signal(nothingYet);
+  /** How much of a name is skipped. A text that is only a part of the prefix would be found in every key. */
+  readonly #skipped: number;
   readonly #readable: () => Promise<readonly KeyRange[]>;
   #ranges: readonly KeyRange[] = [];
   #round: number | null = null;
@@ -70,7 +72,14 @@ export class KeySearch {
     this.#store = store;
     this.options = options;
     this.#needle = new Needle(options.text);
+    const spare = options.prefix.length - keyOfText(options.text).length;
+    this.#skipped = spare > 0 ? spare + 1 : 0;
     this.#next = options.prefix;
+  }
+
+  /** Whether the text occurs within the prefix, where it does not count. */
+  get isInPrefix(): boolean {
+    return this.#skipped > 0 && this.#needle.find(this.options.prefix) !== null;
   }
 
   /** Components that read this are drawn again after a change. */
@@ -169,7 +178,7 @@ export class KeySearch {
 
   #hitOf({ key, value }: RawEntry): Hit | null {
     const name = atob(key);
-    if (this.#needle.find(name) !== null) return { key: name, excerpt: null };
+    if (this.#needle.find(name.slice(this.#skipped)) !== null) return { key: name, excerpt: null };
     const excerpt = value === undefined ? null : this.#needle.find(atob(value));
     return excerpt === null ? null : { key: name, excerpt };
   }

@@ -155,7 +155,8 @@ export class KeyTree {
 
   /** Reads the next entries of a folder. */
   async more(folder: Folder): Promise<void> {
-    const { entries, next } = this.#level(folder);
+    const { entries, next, isLoading } = this.#level(folder);
+    if (isLoading) return;
     if (next === null) {
       await this.#read(folder, pageSize);
       return;
