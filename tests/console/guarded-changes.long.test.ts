@@ -123,6 +123,16 @@ describe('changes on the data page, in a narrow window', { skip: noBrowser }, ()
     assert.equal(await valueOf('short'), undefined);
   });
 
+  test('a name that is taken literally keeps the escapes of its folder', async () => {
+    await cluster.client.put('a\tb/c', '');
+    await visit(String.raw`prefix=a\tb/&show=prefix`);
+    await press('Copy to…');
+    const target = page.getByLabel('Prefix of the copies');
+    await target.fill(String.raw`a\tb/\new/`);
+    await press('Keep the backslashes as typed');
+    assert.equal(await target.inputValue(), String.raw`a\tb/\\new/`);
+  });
+
   test('an Enter key that is held down does not confirm a dialog', async () => {
     await cluster.client.put('held', 'kept');
     await visit('key=held');

@@ -24,9 +24,7 @@ export function NewKey({ workspace, prefix }: { readonly workspace: Workspace; r
     // After a conflict, the draft is a change of the key with the earlier name.
     setDraft(rebased(draft, null));
   };
-  // The user has not typed the escapes of the folder.
-  const start = text.startsWith(shownKey(prefix)) ? shownKey(prefix) : '';
-  const note = <EscapeNote text={text.slice(start.length)} onChange={(rest) => rename(start + rest)} />;
+  const note = <EscapeNote text={text} given={shownKey(prefix)} onChange={rename} />;
   return (
     <>
       <DetailHeading>New key</DetailHeading>

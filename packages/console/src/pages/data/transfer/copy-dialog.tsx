@@ -54,7 +54,7 @@ export function CopyDialog({ workspace, prefix, onClose, onDone }: PrefixDialogP
               onInput={({ currentTarget }) => setTarget(currentTarget.value)}
             />
           </label>
-          <EscapeNote text={target} onChange={setTarget} />
+          <EscapeNote text={target} given={shownKey(prefix)} onChange={setTarget} />
           <p class="muted">The copy of a key with a TTL expires with the original.</p>
           <Notice title="Cannot copy" error={error} />
           <div class="actions">
