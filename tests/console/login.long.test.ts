@@ -114,6 +114,18 @@ describe('logins, users and roles in the console', { skip: noBrowser }, () => {
     await page.close();
   });
 
+  test('a page that Back revives after a logout in another tab has no key in its address', async () => {
+    const page = await visit('#/data?key=other/plan', 'root');
+    // Playwright turns the browser's cache of pages off. These are the events of a page that comes from there.
+    const revive = `localStorage.clear();
+      dispatchEvent(new PageTransitionEvent('pageshow', { persisted: true }));
+      dispatchEvent(new StorageEvent('storage'));`;
+    await Promise.all([page.waitForEvent('load'), page.evaluate(revive)]);
+    await page.getByRole('dialog', { name: 'Log in' }).waitFor();
+    assert.equal(await page.evaluate('location.hash'), '#/data');
+    await page.close();
+  });
+
   test('a user with two prefixes searches both from the top, and gets the form when deleted', async () => {
     await root.users.add('alice', { password: 'secret' });
     for (const role of ['team', 'other']) await root.users.grantRole('alice', role);

@@ -21,8 +21,11 @@ function start(root: HTMLElement): void {
   render(<Shell connection={connection} session={session} theme={theme} />, root);
 }
 
-// "Back" can revive a page whose user has since logged out in this tab.
-addEventListener('pageshow', ({ persisted }) => persisted && location.reload());
+// "Back" can revive a page whose user has since logged out. Its address must be cleared before the reload takes it.
+addEventListener('pageshow', ({ persisted }) => {
+  session.followOtherTabs();
+  if (persisted) location.reload();
+});
 addEventListener('storage', () => session.followOtherTabs());
 ignoreRepeatedPresses();
 const root = document.getElementById('console');
