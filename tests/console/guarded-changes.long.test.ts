@@ -104,6 +104,23 @@ describe('changes on the data page, in a narrow window', { skip: noBrowser }, ()
     assert.deepEqual(questions, ['confirm', 'confirm']);
   });
 
+  test('a forced save keeps a TTL that others have set unseen', async () => {
+    const { client } = cluster;
+    await client.put('plain', 'first');
+    await visit('key=plain');
+    await press('Edit');
+    await type('mine');
+    await client.put('plain', 'theirs');
+    await press('Review the change');
+    await press('Save');
+    await force();
+    await client.put('plain', 'unseen', { ttlSeconds: 3_600 });
+    await press('Save mine instead');
+    await button('Edit').waitFor();
+    assert.equal(await valueOf('plain'), 'mine');
+    assert.notEqual(await client.ttl('plain'), null);
+  });
+
   test('a forced save does not bring back a key with a TTL as a permanent one', async () => {
     const { client } = cluster;
     await client.put('short', 'first', { ttlSeconds: 3_600 });

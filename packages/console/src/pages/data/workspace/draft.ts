@@ -107,7 +107,9 @@ export function rebased(draft: Draft, base: Entry | null): Draft {
   return { ...draft, base, ending: follows || draft.ending === 'lease' ? endingOf(base) : draft.ending };
 }
 
-export function endOf({ ending, ttlSeconds }: Draft): WantedEnd {
+export function endOf({ base, ending, ttlSeconds }: Draft): WantedEnd {
+  // An end that stays as it is must not remove a TTL that others set before a forced save.
+  if (base !== null && ending === endingOf(base)) return 'lease';
   if (ending === '') throw new Error('choose when the key ends');
   return ending === 'time' ? ttlSeconds : ending;
 }

@@ -16,7 +16,7 @@ export function LeaseStatus({ api, lease }: { readonly api: Api; readonly lease:
     time === null
       ? (error?.message ?? '')
       : time.left === null
-        ? 'ended'
+        ? '(which has ended)'
         : `${time.left.remainingSeconds} of ${time.left.grantedSeconds} s left`;
   return (
     <>
