@@ -7,11 +7,12 @@ import { ApiError, permissionDenied } from './api-error.ts';
  */
 export type Polled<Value> = { readonly value: Value | null; readonly error: Error | null };
 
-const retryMs = 2_000;
+const retryMs = 5_000;
 
 /**
- * Loads a value now and again `intervalMs` after each answer, while the page is visible; with null, only after a
- * transient failure. Loads anew at once if one of `inputs` changes, which are the values that `load` uses.
+ * Loads a value now and again `intervalMs` after each answer, while the page is visible; with null, only once. After a
+ * transient failure, it waits at most `retryMs`. Loads anew at once if one of `inputs` changes, which are the values that
+ * `load` uses.
  */
 export function usePolled<Value>(
   load: (signal: AbortSignal) => Promise<Value>,
@@ -24,17 +25,22 @@ export function usePolled<Value>(
     const { signal } = controller;
     const poll = async (): Promise<void> => {
       while (!signal.aborted) {
+        let pauseMs = Infinity;
         try {
           const value = await load(signal);
           if (!signal.aborted) setPolled({ value, error: null });
-          if (intervalMs === null) return;
         } catch (error) {
           const isDenied = error instanceof ApiError && error.code === permissionDenied;
           if (!signal.aborted)
             setPolled(({ value }) => ({ value: isDenied ? null : value, error: error as Error }));
-          if (intervalMs === null && !(error instanceof ApiError && error.isTransient)) return;
+          if (error instanceof ApiError && error.isTransient) pauseMs = retryMs;
         }
-        await passed(typeof intervalMs === 'function' ? intervalMs() : (intervalMs ?? retryMs), signal);
+        pauseMs = Math.min(
+          pauseMs,
+          typeof intervalMs === 'function' ? intervalMs() : (intervalMs ?? Infinity),
+        );
+        if (pauseMs === Infinity) return;
+        await passed(pauseMs, signal);
         await visible(signal);
       }
     };

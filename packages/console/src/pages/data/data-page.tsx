@@ -1,4 +1,5 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks';
+import { usePolled } from '../../api/use-polled.ts';
 import { Button } from '../../components/button.tsx';
 import type { PageProps } from '../page.ts';
 import { KeyView } from './detail/key-view.tsx';
@@ -15,6 +16,8 @@ import { isFocusLost } from './workspace/lost-focus.ts';
 import { changeSeparator, separator } from './workspace/separator.ts';
 import { Workspace } from './workspace/workspace.ts';
 
+const recoverMs = 2_000;
+
 /** The keys as a tree, and beside it what the user has chosen there. */
 export function DataPage({ api, query }: PageProps) {
   const view = viewOf(query);
@@ -24,6 +27,7 @@ export function DataPage({ api, query }: PageProps) {
   useEffect(() => {
     void workspace.tree.show(selected);
   }, [workspace, selected]);
+  usePolled(async () => workspace.tree.recover(), recoverMs, [workspace]);
   // On a narrow screen, there is room for one of them.
   const isDetailOpen = view.kind !== 'prefix' || view.isOpened;
   const browser = useRef<HTMLElement>(null);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { ApiError, permissionDenied } from '../../../api/api-error.ts';
+import { ApiError, permissionDenied, unavailable } from '../../../api/api-error.ts';
 import type { Key } from '../store/key.ts';
 import { includes, type KeyRange, prefixRange } from '../store/key-range.ts';
 import type { FolderEntry, KeyStore } from '../store/key-store.ts';
@@ -94,6 +94,20 @@ describe('the tree of keys', () => {
     assert.equal(lines(tree).at(-1), 'more');
     await tree.show('z/');
     assert.equal(lines(tree).at(-1), 'more');
+  });
+
+  test('recovers level by level from reads that failed, and then reads no more', async () => {
+    const store = new ListedKeys(['a/b/1']);
+    const tree = treeOf(store);
+    const { list } = store;
+    store.list = async () => Promise.reject(new ApiError('n1 does not answer', unavailable));
+    await tree.show('a/b/1');
+    store.list = list;
+    for (let level = 0; level < 3; level += 1) await tree.recover();
+    assert.deepEqual(lines(tree), ['a/', ' b/', '  1']);
+    const { calls } = store;
+    await tree.recover();
+    assert.equal(store.calls, calls);
   });
 
   test('a refresh replaces a read that is still on its way', async () => {

@@ -170,6 +170,16 @@ export class KeyTree {
   /** Reads the roots and all open folders again. */
   async refresh(): Promise<void> {
     this.#refreshes.value += 1;
+    await this.#readAgain();
+  }
+
+  /** Reads the tree again if it shows an error that may have gone. */
+  async recover(): Promise<void> {
+    const errors = this.rows().map((row) => row.kind === 'failed' && row.error);
+    if (errors.some((error) => error instanceof ApiError && error.isTransient)) await this.#readAgain();
+  }
+
+  async #readAgain(): Promise<void> {
     await this.#begin();
     for (const row of this.rows()) if (row.kind === 'folder' && row.isOpen) await this.#reread(row.folder);
     await this.#findShown();
