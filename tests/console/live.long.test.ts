@@ -174,6 +174,7 @@ describe('the live page', { skip: noBrowser }, () => {
     assert.equal(await page.getByRole('link', { name: 'Sessions' }).count(), 0);
     await page.getByRole('link', { name: 'Locks' }).click();
     await page.getByText('No client holds a lock').waitFor();
+    await page.getByText('You may not read all keys, so there may be more').waitFor();
     await page.getByRole('link', { name: 'Changes' }).click();
     await page.getByLabel('Keys that begin with').fill('team/');
     await page.getByRole('button', { name: 'Watch' }).click();

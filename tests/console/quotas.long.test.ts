@@ -52,7 +52,7 @@ describe('the console at the quota of a prefix', { skip: noBrowser }, () => {
     await page.getByText('New: 1 key').waitFor();
     await cluster.client.quotas.set('grün "a"/', { maxKeys: 1, maxBytes: 2_048 });
     await press(page, 'Import 1 key');
-    const refusal = page.getByRole('alert').filter({ hasText: 'It is not complete' });
+    const refusal = page.getByRole('alert').filter({ hasText: 'Nothing was written' });
     await refusal.getByText('In use: 12 B of 2 KiB, 1 of 1 key.').waitFor();
     await refusal.getByText('quorate quota set').waitFor();
     const leases = await fetch(`http://${cluster.member(0).endpoint}/v3/lease/leases`, {

@@ -1,6 +1,7 @@
 import { useEffect, useMemo } from 'preact/hooks';
 import type { Api } from '../../api/api.ts';
 import { may, readableSpans } from '../../api/rights.ts';
+import { allKeys } from '../data/store/key-range.ts';
 import type { PageProps } from '../page.ts';
 import { BullmqView } from './bullmq/bullmq-view.tsx';
 import { useKnownQueues } from './bullmq/use-queues.ts';
@@ -46,6 +47,9 @@ export function LivePage({ api, query }: PageProps) {
             </a>
           ))}
       </nav>
+      {['locks', 'leases', 'jobs'].includes(shown.name) && !may.read(allKeys) && (
+        <p class="muted">You may not read all keys, so there may be more than this view shows.</p>
+      )}
       {shown.name === 'changes' && <ChangesView api={api} feed={feed} />}
       {shown.name === 'locks' && <QueuesView api={api} />}
       {shown.name === 'leases' && <LeasesView api={api} />}

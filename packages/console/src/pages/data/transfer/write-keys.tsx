@@ -68,7 +68,7 @@ export function WriteKeys(props: WriteKeysProps) {
       {command !== null && (
         <CommandBlock title="A similar command, which overwrites without asking" command={command} />
       )}
-      <Notice title="It is not complete" error={error} />
+      <Notice title={written.size === 0 ? 'Nothing was written' : 'It is not complete'} error={error} />
       <Notice title={mayFit ? 'This may not fit' : 'This does not fit'} error={overflow} />
       <Notice title="Cannot compare with the keys that exist" error={comparing.error} />
       {done !== null && steps > 1 && <progress aria-label="Written" max={steps} value={done} />}

@@ -62,7 +62,9 @@ async function awaitStart(api: Api, path: string, revision: number): Promise<'st
     if (request === undefined) {
       if (Number(latest?.mod_revision ?? 0) > revision) return 'started';
       // This call or another one has withdrawn it.
-      throw new Error('No process took the job, so it was not run. Start a process that schedules it.');
+      throw new Error(
+        'No process took the job, so it was not run. Start a process that schedules it, or make room if a quota is full.',
+      );
     }
     if (running !== undefined) return 'queued';
     if (polls >= pollsMax) {
