@@ -74,6 +74,7 @@ for (const link of links) {
   // A value says more than a list of keys.
   const key = page.getByRole('row').getByRole('link', { name: 'config/checkout' });
   if ((await key.count()) > 0) await key.click();
+  await page.getByText('measuring…').waitFor({ state: 'detached' });
   await sleep(1_000);
   const path = join(directory, `console-${name}.png`);
   const { width = 0 } = page.viewportSize() ?? {};
