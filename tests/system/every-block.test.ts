@@ -23,7 +23,9 @@ const guides = globSync(
 /** The blocks that tests take with `Guide`, as PAGE:LINE. A call belongs to the last page that its file has named. */
 function takenByTests(): string[] {
   const taken: string[] = [];
-  for (const file of globSync(['tests/{system,deploy}/*.test.ts', 'tests/judges/*.ts'], { cwd: root })) {
+  for (const file of globSync(['tests/{system,deploy,console}/*.test.ts', 'tests/judges/*.ts'], {
+    cwd: root,
+  })) {
     let page = '';
     for (const [, named, texts = ''] of read(file).matchAll(
       /'([\w/-]+\.md)'|\.blocks?\(((?:\s*'[^']*',?)+)\s*\)/g,
