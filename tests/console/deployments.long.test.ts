@@ -114,7 +114,7 @@ async function editEndedKey(page: Page, client: QuorateClient): Promise<void> {
   await press(page, 'Save');
   await button(page, 'Edit').waitFor();
   assert.equal((await client.get(name))?.text(), 'again');
-  assert.notEqual(await client.ttl(name), null);
+  assert(Number.isFinite(await client.ttl(name)));
 }
 
 async function logOutBesideDuplicate(page: Page): Promise<void> {

@@ -62,7 +62,7 @@ describe('changes on the data page, in a narrow window', { skip: noBrowser }, ()
     await press('Save mine instead');
     await press('Edit');
     assert.equal(await valueOf('ttl'), 'mine');
-    assert.notEqual(await client.ttl('ttl'), null);
+    assert(Number.isFinite(await client.ttl('ttl')));
     await page.getByLabel('The key ends').selectOption('never');
     await press('Review the change');
     await see('loses its lease');
@@ -100,7 +100,7 @@ describe('changes on the data page, in a narrow window', { skip: noBrowser }, ()
     await press('Save');
     await button('Edit').waitFor();
     assert.equal(await valueOf('lost'), 'three');
-    assert.notEqual(await cluster.client.ttl('lost'), null);
+    assert(Number.isFinite(await cluster.client.ttl('lost')));
     assert.deepEqual(questions, ['confirm', 'confirm']);
   });
 
@@ -118,7 +118,7 @@ describe('changes on the data page, in a narrow window', { skip: noBrowser }, ()
     await press('Save mine instead');
     await button('Edit').waitFor();
     assert.equal(await valueOf('plain'), 'mine');
-    assert.notEqual(await client.ttl('plain'), null);
+    assert(Number.isFinite(await client.ttl('plain')));
   });
 
   test('a forced save does not bring back a key with a TTL as a permanent one', async () => {
@@ -212,7 +212,7 @@ describe('changes on the data page, in a narrow window', { skip: noBrowser }, ()
     await confirm('Restore');
     await closed();
     assert.equal(await valueOf('hot'), 'first');
-    assert.notEqual(await client.ttl('hot'), null);
+    assert(Number.isFinite(await client.ttl('hot')));
   });
 
   test('Restore says that a key may be a lock, and stops at an owner that was not shown', async () => {

@@ -95,7 +95,7 @@ for (const [name, engine, isForgotten] of [
 
       assert.deepEqual(await undo('--yes', `--backup-url=${pathToFileURL(path('bucket')).href}`), kept);
       assert.equal((await member.client.get('undo/key'))?.text(), 'deleted');
-      assert.notEqual(await member.client.ttl('undo/key'), null);
+      assert(Number.isFinite(await member.client.ttl('undo/key')));
     });
   });
 }
